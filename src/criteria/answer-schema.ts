@@ -64,6 +64,8 @@ const pointSchema = z.object({
   isChosen: z.boolean(),
   /** The answer misses a lower limit on the rate, but this step meets all limits. So such limits are judged here. */
   provesRate: z.boolean().optional(),
+  /** The fastest step of its curve that wasn't overloaded. Since format 13. */
+  isFastest: z.boolean().optional(),
   /** From this step on, more load mostly raises the latency. */
   isKnee: z.boolean(),
   /** The agents whose work this step of a sweep lacks. It is never chosen. Since format 12. */
@@ -124,6 +126,7 @@ export const answerSchema = z.object({
         'one item for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields of a step are:',
         "`counted`: the repeats from which the step's metrics were calculated, as values of `stages[].sequence`",
         "`isChosen`: true if the stage's overall result is taken from the step",
+        "`isFastest`: true in the fastest step of a sweep that ran to its end and wasn't overloaded; `isKnee`: true in its [knee](../guide/sweeps.md#the-knee)",
         '`lacksAgents`: agents whose work a step of a sweep lacks',
         '`limitedBy`: the bottleneck in a search for the [peak rate](../guide/sweeps.md#maximum-iops-and-throughput)',
         '`outside`: why a step of a sweep was rejected: it missed the latency limit, or overloaded the storage',

@@ -1,16 +1,9 @@
 /** The chart of an answer: its rounds and runs. Pure. */
 
-import {
-  type MetricExpectation,
-  metricOf,
-  type Reading,
-  readingIn,
-  type StageSummary,
-  type Verdict,
-} from '../criteria/mod.ts'
+import { type MetricExpectation, metricOf, type Reading, readingIn, type Verdict } from '../criteria/mod.ts'
+import type { Measurement } from '../results/mod.ts'
 import { formatShare } from '../shared/format.ts'
 import type { Chart, ChartPoint } from './shown.ts'
-import type { MeasuredPoint } from './study/loads-apart.ts'
 
 /** What a stage, or one part of it, measured. */
 export interface ChartedPart {
@@ -30,16 +23,12 @@ export interface ChartedPart {
   readonly expect: readonly MetricExpectation[]
   /** Names of the metrics whose details are shown. */
   readonly explained: readonly string[]
-  readonly points: readonly Point[]
-  /** The point that the headline comes from. */
-  readonly chosen: Point
-  /** The point that the answer comes from, if that is another one: see leading-step.ts. */
-  readonly judged?: Point
-}
-
-interface Point extends MeasuredPoint {
-  /** The iterations in `sequences`. `results` has those in `counted`. */
-  readonly all: readonly StageSummary[]
+  /** The limits of which the first chooses the metric of a headline. */
+  readonly headlineLimits: readonly MetricExpectation[]
+  readonly points: readonly Measurement[]
+  /** The step that the headline comes from, and the one that `expect` judges. See `Curve`. */
+  readonly chosen: Measurement
+  readonly judged: Measurement
 }
 
 /** Fewer iterations have no shape. */

@@ -18,12 +18,12 @@ import {
   VERDICTS,
 } from '../criteria/mod.ts'
 import { isWatchedInFull } from '../criteria/pause-sentence.ts'
+import { curveOf, isSize, linesIn, type Measurement } from '../results/mod.ts'
 import { formatMeasured, formatShare, formatValue, listed, plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { ChartedPart } from './charts.ts'
-import { fastestAmong, isSize, limitsOfHeadline, shownKnee } from './leading-step.ts'
 import { tellingReading } from './percentiles.ts'
 import type { Figure, Headline, TonedText } from './shown.ts'
 import { describeSizeAndDepth } from './size-and-depth.ts'
@@ -68,7 +68,7 @@ export function headlinesOf(part: ChartedPart, notes: readonly TonedText[]): Hea
     const ofSize = points.filter(({ steps }) =>
       steps.every((one, at) => !isSize(one) || one.value === point.steps[at]?.value),
     )
-    return point === chosen ? point : (fastestAmong(ofSize, part) ?? point)
+    return point === chosen ? point : (curveOf(ofSize).leading ?? point)
   })
   const otherSizes = sizes.filter((point) => point !== chosen)
   return sizes.flatMap((point) => {
@@ -77,7 +77,7 @@ export function headlinesOf(part: ChartedPart, notes: readonly TonedText[]): Hea
       return withLoadsApart({ ...headlineLine(part, notes, otherSizes), name: own, answers: name }, part)
 
     // Without points, it repeats none of the totals of the stage.
-    const ofSize = { ...part, name: own, chosen: point, headline: headlineOf(point, main, limitsOfHeadline(part)) }
+    const ofSize = { ...part, name: own, chosen: point, headline: headlineOf(point, main, part.headlineLimits) }
     return withLoadsApart(
       { ...headlineLine({ ...ofSize, points: [] }, kneeLines(ofSize)), ...kneeBeside(ofSize) },
       ofSize,
@@ -115,12 +115,12 @@ function withLoadsApart(whole: Headline, part: ChartedPart): Headline[] {
 }
 
 /** Chooses the figure of one load as if it had run alone. */
-export function headlineOfLoad(part: ChartedPart, point: ChartedPart['chosen']): Reading | undefined {
-  return headlineOf(point, part.main, limitsOfHeadline(part)) ?? speedOf(point)
+export function headlineOfLoad(part: ChartedPart, point: Measurement): Reading | undefined {
+  return headlineOf(point, part.main, part.headlineLimits) ?? speedOf(point)
 }
 
 /** Old results may lack the figures of each load. */
-function blendedLines(point: ChartedPart['chosen']): TonedText[] {
+function blendedLines(point: Measurement): TonedText[] {
   const isBlend = hasSeveralLoads(point) && point.results.some(({ ops }) => ops.length > 0)
   return isBlend ? [{ text: `these figures blend ${point.depths?.length} different loads` }] : []
 }
@@ -131,13 +131,8 @@ export function stepsText({ steps }: Pick<AnswerPoint, 'steps'>): string {
 }
 
 /** The knee of the chosen step's curve with its rate, unless it is that step itself. */
-function otherKnee({
-  chosen,
-  points,
-  main,
-  headline,
-}: ChartedPart): { knee: ChartedPart['chosen']; rate: string } | undefined {
-  const knee = shownKnee(chosen, points, main)
+function otherKnee({ chosen, points, headline }: ChartedPart): { knee: Measurement; rate: string } | undefined {
+  const { knee } = curveOf(linesIn(points).find((line) => line.includes(chosen)) ?? [])
   if (knee === undefined || knee === chosen) return undefined
 
   const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
@@ -167,7 +162,7 @@ export function kneeLines(part: ChartedPart): TonedText[] {
 export function headlineLine(
   part: ChartedPart,
   notes: readonly TonedText[],
-  apart: ChartedPart['points'] = [],
+  apart: readonly Measurement[] = [],
 ): Headline {
   const { name, headline, chosen, verdict } = part
   const { results } = chosen
@@ -257,7 +252,7 @@ function isAboutFigures({ code }: Cause): boolean {
  * A line stands for all steps and runs of its part, so it has the notes of each, such as a rate that didn't hold. The chosen step
  * comes first. Early rounds that no figure counts are expected to differ.
  */
-function figureNotesOf({ chosen, points }: ChartedPart, apart: ChartedPart['points']): TonedText[] {
+function figureNotesOf({ chosen, points }: ChartedPart, apart: readonly Measurement[]): TonedText[] {
   const ofPoints = [chosen, ...points.filter((point) => !apart.includes(point))].flatMap(({ results }) => results)
   const iterations = [...new Set(ofPoints)]
   const noted = iterations.filter(({ causes }) => causes.some(isAboutFigures))
@@ -356,7 +351,7 @@ function whoStopped(results: readonly StageSummary[], stopped: StageSummary['age
 }
 
 /** A rate of listings says little without their length. */
-function namesIn({ metrics, results }: ChartedPart['chosen']): TonedText[] {
+function namesIn({ metrics, results }: Measurement): TonedText[] {
   const listings = results.flatMap(({ ops }) => ops).filter(({ op, count }) => listsNames(op) && count > 0)
 
   return [...new Set(listings.map(({ op }) => op))].map((op) => {

@@ -63,7 +63,7 @@ export function hostsTable(parts: readonly ChartedPart[], { machines }: Pick<Run
 }
 
 function rowsOf(
-  { name: stage, chosen: { results, slow = [] } }: ChartedPart,
+  { name: stage, judged: { results, slow = [] } }: ChartedPart,
   labelOf: (agent: string) => string,
 ): Row[] {
   if (slow.length === 0) return []

@@ -10,7 +10,6 @@ import { resumedLines } from './attempts.ts'
 import type { ChartedPart } from './charts.ts'
 import { isOnlyKill } from './events.ts'
 import { figureIn } from './headlines.ts'
-import { withLeadingStep } from './leading-step.ts'
 import { renderPhases } from './load/phases.ts'
 import { overviewOf, storageLines } from './overview.ts'
 import { tellingReading } from './percentiles.ts'
@@ -32,7 +31,7 @@ export function renderLastScreen(whole: RunSummary, screen: LastScreen, look: Ta
   const { toldCause } = screen
   const summary = screen.tellsKills ? withoutKills(whole) : whole
   const overview = overviewOf(summary, false, screen.machines)
-  const parts = partsOf(summary).map(withLeadingStep)
+  const parts = partsOf(summary)
 
   // A target on the wrong file system is a mistake that only the user can see.
   const namesStorage = overview.headlines.length > 0 && summary.status === 'completed' && !screen.tellsKills

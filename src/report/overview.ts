@@ -27,7 +27,6 @@ import { toldBy } from './finding/told.ts'
 import { shownFindings } from './finding/words.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
-import { withLeadingStep } from './leading-step.ts'
 import { besideTable } from './load/beside.ts'
 import type { Overview, ShownMachines, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
@@ -47,8 +46,7 @@ const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running'
  */
 export function overviewOf(summary: RunSummary, isLive = false, machines?: ShownMachines): Overview {
   const isRunning = isLive && summary.status === 'running'
-  const answered = partsOf(summary)
-  const parts = answered.map(withLeadingStep)
+  const parts = partsOf(summary)
   const measured = parts.flatMap(({ points }) => points.flatMap(({ all }) => all))
   const chosen = parts.flatMap((part) => part.chosen.results)
   const once = parts.filter(ranOnce).flatMap((part) => part.chosen.all)
@@ -91,7 +89,7 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
     ...(machines && { machines }),
     ...(beside && { beside }),
     agents: summary.agents.length,
-    hosts: hostsTable(answered, summary),
+    hosts: hostsTable(parts, summary),
     expectations: expectationsTable(summary.answers),
     answers: parts.map(shownAnswer),
     stages: resultsTable('Stages', ['stage'], rows),

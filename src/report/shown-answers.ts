@@ -2,104 +2,81 @@
 
 import {
   type AnswerPoint,
+  demandsRate,
   describeValue,
   firstExpected,
   headlineOf,
   isCurve,
   isMeasurement,
-  type MetricExpectation,
   metricOf,
   type Reading,
   type RunSummary,
   readingIn,
-  type StageSummary,
   speedOf,
   turnsIn,
   VERDICTS,
   wasBuffered,
 } from '../criteria/mod.ts'
+import {
+  byPart,
+  curveOf,
+  failedIn,
+  isAlongSizes,
+  isLevelKnee,
+  type Measurement,
+  measurementsOf,
+} from '../results/mod.ts'
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
-import { medianOf, sum } from '../shared/numbers.ts'
+import { medianOf } from '../shared/numbers.ts'
 import { type ChartedPart, chartOf } from './charts.ts'
 import { headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
-import { shownKnee } from './leading-step.ts'
 import { tellingReading } from './percentiles.ts'
 import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
 import { loadsApart } from './study/loads-apart.ts'
-import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
+import { isInTables, isNothing, isUsual, type ResultRow, resultsTable } from './tables.ts'
 
 /**
  * Returns the results of each measured stage of a run: its points (one for each step), the point that stands for the stage, and its
  * headline figure. A stage gives several parts if it measures several things, such as writing and then reading.
  */
-export function partsOf({ answers, stages, outline }: RunSummary): ChartedPart[] {
-  const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
-  const planned = new Map(
-    outline.stages.flatMap((stage) =>
-      stage.iterations.map(({ sequence, description, depths }) => [
-        sequence,
-        { description, depths, metrics: stage.metrics, expect: stage.expect },
-      ]),
-    ),
-  )
-  const stagesOf = (sequences: readonly number[]): StageSummary[] =>
-    sequences.flatMap((one) => bySequence.get(one) ?? [])
-  return answers.flatMap((answer) =>
-    [...Map.groupBy(answer.points, ({ part }) => part)].flatMap(([name, own]) => {
-      const points = own.map((point) => ({
-        ...point,
-        all: stagesOf(point.sequences),
-        results: stagesOf(point.counted),
-        depths: planned.get(point.sequences[0] ?? 0)?.depths,
-      }))
-      const answering = points.filter(({ isChosen }) => isChosen)
-      const first = answering[0] ?? points.at(-1)
-      if (first === undefined || points.every(({ metrics }) => metrics.length === 0)) return []
-      const { description = '', metrics = [], expect = [] } = planned.get(first.sequences[0] ?? 0) ?? {}
-      const chosen = worstTurn(answering, answer.main, expect) ?? first
-      // A curve whose steps all broke its limit has no answer.
-      const hasNone = answer.metrics.length === 0 && chosen.steps.length > 0
-      const headline = hasNone ? undefined : headlineOf(chosen, answer.main, expect)
+export function partsOf(summary: RunSummary): ChartedPart[] {
+  return byPart(measurementsOf(summary)).flatMap((points) => {
+    const curve = curveOf(points)
+    const judged = curve.judged ?? points.at(-1)
+    if (judged?.answer == null || points.every(({ metrics }) => metrics.length === 0)) return []
+
+    const { answer, stage, sequences } = judged
+    const { metrics = [], expect = [], iterations = [] } = stage ?? {}
+    const chosen = curve.leading ?? judged
+    const first = firstExpected(expect)
+    // The latency of the fastest step would look like a broken limit, although another step was judged.
+    const showsLimit = chosen === judged || isAlongSizes(chosen) || (first !== undefined && demandsRate(first))
+    const headlineLimits = showsLimit ? expect : []
+
+    // A curve whose steps all broke its limit has no answer.
+    const hasNone = answer.metrics.length === 0 && chosen.steps.length > 0
+    const headline = hasNone ? undefined : headlineOf(chosen, answer.main, headlineLimits)
+    return {
+      name: judged.part,
+      description: iterations.find(({ sequence }) => sequence === sequences[0])?.description ?? '',
+      main: answer.main,
+      headline,
+      isExpected: headline !== undefined && headline.name === first?.metric,
+      verdict: answer.verdict,
+      statement: answer.text,
+      expect,
+      headlineLimits,
       // Details may explain why a metric has no value, so they are also asked for those that the stage only plans.
-      return [
-        {
-          name,
-          description,
-          main: answer.main,
-          headline,
-          isExpected: headline !== undefined && headline.name === firstExpected(expect)?.metric,
-          verdict: answer.verdict,
-          statement: answer.text,
-          expect,
-          explained: [...new Set([...answer.main, ...metrics])],
-          points,
-          chosen,
-        },
-      ]
-    }),
-  )
-}
-
-/** By the headline, then by failed operations. A turn without that value may have been the worst. */
-function worstTurn(
-  turns: ChartedPart['points'],
-  main: readonly string[],
-  expect: readonly MetricExpectation[],
-): ChartedPart['chosen'] | undefined {
-  const heads = turns.flatMap((point) => headlineOf(point, main, expect) ?? [])
-  const { name = '', op = null } = heads.find((one) => one.name === firstExpected(expect)?.metric) ?? heads[0] ?? {}
-  const sign = metricOf(name)?.better === 'lower' ? -1 : 1
-  const score = ({ metrics }: AnswerPoint): number =>
-    sign * (readingIn(metrics, name, op)?.value ?? -sign * Number.MAX_VALUE)
-  return turns.toSorted((a, b) => score(a) - score(b) || failedIn(b) - failedIn(a))[0]
-}
-
-function failedIn({ results }: ChartedPart['chosen']): number {
-  return sum(results, ({ ops }) => sum(ops, ({ errors }) => errors))
+      explained: [...new Set([...answer.main, ...metrics])],
+      points,
+      chosen,
+      judged,
+    }
+  })
 }
 
 /** The figures show one turn, or the median of runs. These lines name another one that was worse in what the plan limits, or in failures. */
-function worstLines({ points, chosen, judged = chosen, expect, headline }: ChartedPart): TonedText[] {
+function worstLines({ points, chosen, judged, expect, headline }: ChartedPart): TonedText[] {
   const turns = points.filter(({ isChosen }) => isChosen)
   const all = turns.flatMap((turn) => turn.results.map((result) => ({ turn, result })))
   const limited = expect.flatMap(({ metric, op }) => {
@@ -170,7 +147,7 @@ function allWorkingLines({ chosen }: ChartedPart): TonedText[] {
   return [{ text: `about ${rate} in the ${time} while all agents were working` }]
 }
 
-function mainReadings({ main, headline }: ChartedPart, point: ChartedPart['chosen']): Reading[] {
+function mainReadings({ main, headline }: ChartedPart, point: Measurement): Reading[] {
   // Other metrics, such as the longest pause, only show if something happened.
   const others = point.metrics.map(({ name }) => name).filter((name) => !isUsual(name))
   const all = [...main, ...others].flatMap((name) => tellingReading(point, name) ?? [])
@@ -197,16 +174,16 @@ const OUTSIDE_NOTES = {
 } as const
 
 /** What the row of a step says about it. Empty for most. */
-function markOf(point: ChartedPart['chosen'], { points, chosen, judged, main, expect }: ChartedPart): string {
+function markOf(point: Measurement, { points, chosen, judged, expect }: ChartedPart): string {
   const { limitedBy, outside, outsideBy, isChosen, isKnee } = point
   if (limitedBy !== undefined) return 'peak'
   if (outside !== undefined) return `outside${OUTSIDE_NOTES[outsideBy?.why ?? 'p99']}`
-  if (isKnee && shownKnee(point, points, main) === point) return 'knee'
-  if (judged !== undefined && point === chosen) return 'fastest'
+  if (isLevelKnee(point)) return 'knee'
+  if (point === chosen && point !== judged) return 'fastest'
   if (!isChosen || points.length === 1 || !isCurve(point.steps)) return ''
 
   // The answer isn't the best step, and its knee isn't shown.
-  const isSlower = point === judged || (isKnee && turnsIn(point.steps).length > 0)
+  const isSlower = (point === judged && point !== chosen) || (isKnee && turnsIn(point.steps).length > 0)
   if (!isSlower) return 'best'
   return expect.length > 0 ? 'judged by expect' : ''
 }
@@ -217,7 +194,7 @@ function tableOf(part: ChartedPart): Table {
   const settings = chosen.steps.map(({ setting }) => setting)
   const words = new Set(points.flatMap(({ repeat }) => repeat ?? []))
   if (settings.length > 0) {
-    const rows = points.map((point): Measurement => {
+    const rows = points.map((point): ResultRow => {
       const repeats = words.size === 0 ? [] : [plural(point.results.length, point.repeat ?? 'run')]
       const { scaling } = point
       const mark = markOf(point, part)
@@ -236,7 +213,7 @@ function tableOf(part: ChartedPart): Table {
     return resultsTable(name, words.size === 0 ? settings : [...settings, 'median of'], rows, main)
   }
   const rows = points.flatMap(({ all, repeat }) =>
-    all.map((stage, at): Measurement => {
+    all.map((stage, at): ResultRow => {
       const label = repeat === null ? stage.name : words.size === 1 ? `${at + 1}` : `${repeat} ${at + 1}`
       return { labels: [label], stages: [stage], metrics: stage.metrics }
     }),
@@ -246,7 +223,7 @@ function tableOf(part: ChartedPart): Table {
 
 /** Nothing for a curve with a limit: its statement names the step. */
 function stepLines(part: ChartedPart): TonedText[] {
-  const { points, chosen, judged, main, statement, headline } = part
+  const { points, chosen, judged, statement, headline } = part
   // The row of a peak has the depth, but not a second setting.
   if (chosen.limitedBy !== undefined) return chosen.steps.length > 1 ? [{ text: `at ${stepsText(chosen)}` }] : []
 
@@ -266,7 +243,7 @@ function stepLines(part: ChartedPart): TonedText[] {
   if (chosen.steps.length === 0 || last === undefined) return []
   if (statement !== '') return points.some(({ lacksAgents }) => lacksAgents !== undefined) ? leftOutLines(points) : []
 
-  const best = shownKnee(chosen, points, main) === chosen ? 'knee' : judged === undefined ? 'best' : 'fastest'
+  const best = isLevelKnee(chosen) ? 'knee' : judged === chosen ? 'best' : 'fastest'
   const text = points.length === 1 ? `at ${where}` : `${best} at ${where}`
   return [{ text }, ...kneeLines(part), ...scalingLines(last), ...leftOutLines(points)]
 }

@@ -1,21 +1,21 @@
 /** The cell "size x depth" of a row. Pure. */
 
 import { wasBuffered } from '../criteria/mod.ts'
+import type { Measurement } from '../results/mod.ts'
 import { formatBytes, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
-import type { MeasuredPoint } from './study/loads-apart.ts'
 
 /**
  * "4 KiB x 32": the mean size of the operations that move data, and how many one agent can have in flight, over all targets. "4 KiB x 8 x 4
  * jobs" has the depth of each job. With parts, it names the requests too: "64 MiB x 4 (32 requests)". It ends with "buffered" if the load
  * couldn't use direct I/O in a path.
  */
-export function describeSizeAndDepth(point: Pick<MeasuredPoint, 'results' | 'depths'>): string {
+export function describeSizeAndDepth(point: Pick<Measurement, 'results' | 'depths'>): string {
   return wasBuffered(point.results) ? `${sizeAndDepthOf(point)} buffered`.trim() : sizeAndDepthOf(point)
 }
 
-function sizeAndDepthOf({ results, depths = [] }: Pick<MeasuredPoint, 'results' | 'depths'>): string {
+function sizeAndDepthOf({ results, depths = [] }: Pick<Measurement, 'results' | 'depths'>): string {
   const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
   const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
   const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)

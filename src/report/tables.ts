@@ -20,7 +20,7 @@ import { areTooFew } from './percentiles.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */
-export interface Measurement {
+export interface ResultRow {
   /** The texts of the table's first columns, one for each of `heads`. */
   readonly labels: readonly string[]
   /** The results of its iterations. */
@@ -55,7 +55,7 @@ const EMPTY: Cell = { text: '' }
 
 /** One row: an operation, all operations together, or a named part of the workload. */
 interface Source {
-  readonly of: Measurement
+  readonly of: ResultRow
   readonly op: string
   /** Whether this is the first row of its measurement, which has the labels. */
   readonly isFirst: boolean
@@ -93,7 +93,7 @@ export function isNothing({ name, value }: Reading): boolean {
 export function resultsTable(
   title: string,
   heads: readonly string[],
-  all: readonly Measurement[],
+  all: readonly ResultRow[],
   own: readonly string[] = [],
 ): Table {
   const sources = all.flatMap(sourcesOf)
@@ -128,7 +128,7 @@ export function resultsTable(
 }
 
 /** Returns the rows of one measurement: all operations together if there are several, then each, then the named parts of the workload. */
-function sourcesOf(of: Measurement): Source[] {
+function sourcesOf(of: ResultRow): Source[] {
   const { stages, metrics } = of
   // The metrics leave a neighbour out, so the counts beside them do too. It has its rows among the named parts.
   const byOp = Map.groupBy(
@@ -190,7 +190,7 @@ function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'count
 }
 
 /** Makes a column that has one text for each measurement, in its first row. */
-function once(column: Column, textOf: (of: Measurement) => string | undefined): Made {
+function once(column: Column, textOf: (of: ResultRow) => string | undefined): Made {
   return { ...column, cell: ({ of, isFirst }) => (isFirst ? { text: textOf(of) ?? '' } : EMPTY) }
 }
 
@@ -208,8 +208,8 @@ function metricColumn(name: string, spare: number | undefined, stored: Unit = 'c
 }
 
 /** Makes the columns of text that the metrics in `own` add. Only measurements with a single iteration have such texts. */
-function detailColumns(all: readonly Measurement[], own: readonly string[]): Made[] {
-  const cellsOf = ({ stages: [only, ...others] }: Measurement): Record<string, string> =>
+function detailColumns(all: readonly ResultRow[], own: readonly string[]): Made[] {
+  const cellsOf = ({ stages: [only, ...others] }: ResultRow): Record<string, string> =>
     only === undefined || others.length > 0
       ? {}
       : Object.assign({}, ...own.map((name) => metricOf(name)?.cells?.(only)))
@@ -240,7 +240,7 @@ function lacksAgents({ counted, members, absent }: StageSummary): boolean {
 }
 
 /** Says how many agents have work in the iteration that has the fewest: "3 of 4". */
-function agentsIn({ stages }: Measurement): string {
+function agentsIn({ stages }: ResultRow): string {
   const fewest = Math.min(...stages.map(({ counted, partial }) => counted.length + partial.length))
   return `${fewest} of ${Math.max(...stages.map(({ members, absent }) => members.length + absent.length))}`
 }

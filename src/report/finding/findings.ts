@@ -1,7 +1,7 @@
 /** Sorts the measurements of a run into stages and sweeps, and gets the finding of each. Pure. */
 
 import { isMeasurement, LANES, LOADS, type RunSummary, stageOfPass, turnsIn, withoutParts } from '../../criteria/mod.ts'
-import { byRate, type Finding, findingOf, type ServerEvidence, type Step } from '../../results/mod.ts'
+import { curveOf, type Finding, findingOf, type ServerEvidence, type Step } from '../../results/mod.ts'
 import { partInWords } from '../study/load-words.ts'
 import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { varyingParts } from '../study/varying.ts'
@@ -24,11 +24,12 @@ export function findingsOf(summary: RunSummary, servers: readonly ServerEvidence
 
   const findings = [...Map.groupBy(loadedPoints(summary).filter(isMeasured), ({ phase }) => phase)].flatMap(
     ([phase, points]) => {
-      const kinds = points.map((point) => ({ ...point, load: kindOfLoad(point) }))
+      const kinds = ofJudgedTurn(points).map((point) => ({ ...point, load: kindOfLoad(point) }))
       const varying = varyingParts([kinds]).toReversed()
 
       return [...Map.groupBy(kinds, ({ load }) => keyOf(load)).values()].flatMap((own): StageFinding[] => {
-        const [first, ...others] = stepsThatCount(own).map(stepOf)
+        // Rounds that only lead up to the runs don't count.
+        const [first, ...others] = own.filter(({ repeat }) => repeat === own.at(-1)?.repeat).map(stepOf)
         if (first === undefined) return []
 
         const words = varying.flatMap((part) => wordsOf(part, own[0]?.load[part]))
@@ -72,13 +73,12 @@ function wordsOf(part: string, value: string | undefined): string[] {
   return [part.endsWith('size') ? value : partInWords(part, value)]
 }
 
-/** If agents or endpoints take turns, the slowest turn answers for the stage. Rounds that only lead up to the runs don't count. */
-function stepsThatCount(points: readonly LoadedPoint[]): LoadedPoint[] {
-  const last = points.filter(({ repeat }) => repeat === points.at(-1)?.repeat)
-  const turns = Map.groupBy(last, ({ steps }) => JSON.stringify(turnsIn(steps)))
-  const fastestOf = (own: readonly LoadedPoint[]): LoadedPoint => own.toSorted(byRate)[0] as LoadedPoint
+/** If agents or endpoints take turns, the judged turn answers for the stage. */
+function ofJudgedTurn(points: readonly LoadedPoint[]): LoadedPoint[] {
+  const turnOf = (step: LoadedPoint | undefined): string => JSON.stringify(turnsIn(step?.steps ?? []))
 
-  return [...turns.values()].sort((a, b) => byRate(fastestOf(b), fastestOf(a)))[0] ?? []
+  const judged = turnOf(curveOf(points).judged ?? points[0])
+  return points.filter((step) => turnOf(step) === judged)
 }
 
 /**

@@ -132,7 +132,8 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
 
 /** Different loads have rows of their own, and no total. The notes of the measurement follow its last row. */
 function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
-  const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
+  const chosen = { ...point, steps: [] }
+  const alone = { ...part, points: [point], chosen, judged: chosen, headline: speedOf(point), statement: '' }
   const { notes } = headlineLine(alone, notesOf(alone))
 
   const loads = loadsApart(point)

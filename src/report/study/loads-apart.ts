@@ -1,24 +1,10 @@
 /** Takes a measurement of several loads apart, so that each can be shown as if it had run alone. Pure. */
 
-import {
-  type AnswerPoint,
-  causesOfLoad,
-  type Depth,
-  type Figures,
-  readingsOfOps,
-  type StageSummary,
-} from '../../criteria/mod.ts'
-import { joinReadings } from '../../results/mod.ts'
+import { causesOfLoad, type Depth, type Figures, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
+import { joinReadings, type Measurement } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
-/** A point of an answer with its iterations. */
-export interface MeasuredPoint extends AnswerPoint {
-  readonly results: readonly StageSummary[]
-  /** From the plan. Missing if the stage's `concurrency` says it all, or if the plan is unknown. */
-  readonly depths?: readonly Depth[] | undefined
-}
-
-export interface LoadApart<P extends MeasuredPoint> {
+export interface LoadApart<P extends Measurement> {
   readonly name: string
   /** The names of its workload entries, as far as they have one. */
   readonly entries: readonly string[]
@@ -29,7 +15,7 @@ export interface LoadApart<P extends MeasuredPoint> {
 type LoadFigures = NonNullable<StageSummary['loads']>[number]
 
 /** Returns each load of a measurement, in the order of the plan. Empty if it has one load, or if its results don't tell them apart. */
-export function loadsApart<P extends MeasuredPoint>(point: P): LoadApart<P>[] {
+export function loadsApart<P extends Measurement>(point: P): LoadApart<P>[] {
   const { results, depths = [] } = point
   const found = results.flatMap((stage) =>
     (stage.loads ?? loadsOfEntries(stage, depths)).map((load) => ({ stage, load })),
@@ -50,7 +36,7 @@ export function loadsApart<P extends MeasuredPoint>(point: P): LoadApart<P>[] {
 }
 
 /** Tells whether the plan gives a measurement several loads. */
-export function hasSeveralLoads({ results, depths = [] }: Pick<MeasuredPoint, 'results' | 'depths'>): boolean {
+export function hasSeveralLoads({ results, depths = [] }: Pick<Measurement, 'results' | 'depths'>): boolean {
   return depths.length > 1 || results.some(({ loads = [] }) => loads.length > 1)
 }
 

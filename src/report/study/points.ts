@@ -1,7 +1,6 @@
 /** The measurements of one run, each with its phase and its load. Steps and the stages of a sweep get the same form here. Pure. */
 
 import {
-  type Answer,
   type AnswerPoint,
   causesOfMainLoad,
   type Depth,
@@ -12,12 +11,11 @@ import {
   mainAndNeighbour,
   ofMainLoad,
   type RunSummary,
-  type StageOutline,
   type StageSummary,
   wasBuffered,
   withoutParts,
 } from '../../criteria/mod.ts'
-import { joinReadings } from '../../results/mod.ts'
+import { byPart, joinReadings, type Measurement, measurementsOf } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { shortSizeText } from '../../shared/quantities.ts'
 import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
@@ -40,14 +38,7 @@ export interface Loaded {
   readonly jobsFrom: 'plan' | 'auto' | 'lanes'
 }
 
-export interface LoadedPoint extends AnswerPoint, Loaded {
-  /** Null if its stage only sets up. */
-  readonly answer: Answer | null
-  readonly stage: StageOutline | undefined
-  /** The iterations in `sequences`, and those in `counted`. */
-  readonly all: readonly StageSummary[]
-  readonly results: readonly StageSummary[]
-  readonly depths: readonly Depth[] | undefined
+export interface LoadedPoint extends Measurement, Loaded {
   /** The load of its neighbour, or null if it has none. `load` and `metrics` are those of the main load. */
   readonly neighbour: Load | null
 }
@@ -56,47 +47,29 @@ export interface LoadedPoint extends AnswerPoint, Loaded {
  * Returns each measurement of a run (a stage or one of its steps) with its phase, its load and its iterations, in the order of the plan.
  */
 export function loadedPoints(summary: RunSummary): LoadedPoint[] {
-  const { answers, stages, outline } = summary
-  const bySequence = new Map(stages.map((result) => [result.sequence, result]))
-  const resultsOf = (sequences: readonly number[]): StageSummary[] =>
-    sequences.flatMap((one) => bySequence.get(one) ?? [])
-  const answered = new Map(answers.flatMap((answer) => answer.sequences.map((sequence) => [sequence, answer])))
-  const planned = new Map(
-    outline.stages.flatMap((stage) =>
-      stage.iterations.map(({ sequence, load, depths }) => [sequence, { stage, load, depths }]),
-    ),
+  const points = byPart(measurementsOf(summary)).flatMap((steps) =>
+    withoutFollowers(steps.map((step) => withLoad(step, summary.agents.length))),
   )
-
-  const points = stages.flatMap((result) => {
-    const answer = answered.get(result.sequence) ?? null
-    if (answer !== null && answer.sequences[0] !== result.sequence) return []
-
-    const ofStage = (answer?.points ?? pointsOfSetUp(result)).map((point): LoadedPoint => {
-      const { stage, load, depths } = planned.get(point.sequences[0] ?? 0) ?? {}
-      const all = resultsOf(point.sequences)
-      const isSwept = stage?.sweep !== undefined && point.part.startsWith(stage.name)
-
-      const written = answer === null ? {} : loadOfPoint(point, load ?? {}, all, summary.agents.length)
-      const own: Load = Object.assign({}, written, ...FINDINGS.map((kind) => kind.respelled?.(result.type, written)))
-      return {
-        ...point,
-        phase: isSwept ? stage.sweep + point.part.slice(stage.name.length) : point.part,
-        load: own,
-        inFlight: own,
-        isLoadKnown: answer !== null && load !== undefined,
-        jobsFrom: load?.jobs === 'auto' ? 'auto' : Number(load?.jobs) > 0 ? 'plan' : 'lanes',
-        answer,
-        stage,
-        all,
-        results: resultsOf(point.counted),
-        depths,
-        neighbour: mainAndNeighbour(load ?? {}).neighbour,
-      }
-    })
-    return [...Map.groupBy(ofStage, ({ part }) => part).values()].flatMap(withoutFollowers)
-  })
   const inOrder = points.toSorted((a, b) => (a.sequences[0] ?? 0) - (b.sequences[0] ?? 0))
   return withInFlight(withRepeatsJoined(inOrder))
+}
+
+function withLoad(point: Measurement, agents: number): LoadedPoint {
+  const { stage, answer, all, part, sequences } = point
+  const load = stage?.iterations.find(({ sequence }) => sequence === sequences[0])?.load
+  const isSwept = stage?.sweep !== undefined && part.startsWith(stage.name)
+
+  const written = answer === null ? {} : loadOfPoint(point, load ?? {}, all, agents)
+  const own: Load = Object.assign({}, written, ...FINDINGS.map((kind) => kind.respelled?.(all[0]?.type ?? '', written)))
+  return {
+    ...point,
+    phase: isSwept ? stage.sweep + part.slice(stage.name.length) : part,
+    load: own,
+    inFlight: own,
+    isLoadKnown: answer !== null && load !== undefined,
+    jobsFrom: load?.jobs === 'auto' ? 'auto' : Number(load?.jobs) > 0 ? 'plan' : 'lanes',
+    neighbour: mainAndNeighbour(load ?? {}).neighbour,
+  }
 }
 
 /** If the limits of entries give several steps of a phase the same depth, its steps keep the plan's values, so that each has its row. */
@@ -132,14 +105,6 @@ export function loadInFlight(load: Load, depths: readonly Depth[] = []): Load {
     depth: jobs && Number((ops / jobs).toPrecision(6)),
     requests: requests > ops && requests,
   })
-}
-
-function pointsOfSetUp({ sequence, name, metrics, outcome }: StageSummary): AnswerPoint[] {
-  if (metrics.length === 0) return []
-
-  const isWhole = outcome === 'complete' || outcome === 'degraded'
-  const marks = { isWhole, isChosen: false, isKnee: false, steady: null, ended: '' }
-  return [{ part: name, steps: [], repeat: null, sequences: [sequence], counted: [sequence], metrics, ...marks }]
 }
 
 function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly StageSummary[], agents: number): Load {

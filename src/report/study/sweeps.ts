@@ -1,8 +1,8 @@
 /** Gathers measurements into sweeps, for the report of one run and for comparisons. Pure. */
 
 import { type AnswerPoint, metricOf, type Reading, type RunSummary, readingIn, speedOf } from '../../criteria/mod.ts'
+import { isLevelKnee } from '../../results/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
-import { shownKnee } from '../leading-step.ts'
 import { loadOfChart } from './chart-load.ts'
 import { partInWords, titleOfPart, valueText, wholeLoadInWords } from './load-words.ts'
 import { keyOf, type Loaded, type LoadedPoint, loadedPoints } from './points.ts'
@@ -61,13 +61,12 @@ export function loadsInWords(summary: RunSummary): Map<number, string> {
  * and its limit.
  */
 export function marksOf(point: LoadedPoint): Marks {
-  const { answer, stage, steps, isChosen, isKnee, isWhole, limitedBy, outside, results } = point
+  const { answer, stage, steps, isChosen, isWhole, limitedBy, outside, results } = point
   const [own = 'ops'] = answer?.main ?? []
   const limit = stage?.limit
 
   const best = isChosen && limit !== undefined ? 'best' : undefined
-  const isShownKnee = isKnee && answer !== null && shownKnee(point, answer.points, answer.main) !== undefined
-  const mark = best ?? (limitedBy !== undefined ? 'peak' : isShownKnee ? 'knee' : undefined)
+  const mark = best ?? (limitedBy !== undefined ? 'peak' : isLevelKnee(point) ? 'knee' : undefined)
   const isTroubled = !isWhole || results.some(({ outcome }) => outcome !== 'complete')
 
   return {

@@ -1,7 +1,7 @@
 /** Says which agents a limit on each agent is about. Only the plan excuses an agent that did nothing. Pure. */
 
 import { type IterationOutline, type LimitCause, type StageSummary, turnsIn } from '../../criteria/mod.ts'
-import { agentsOfStep } from '../figures/curves.ts'
+import { agentsOfStep } from '../figures/lacking-steps.ts'
 import type { Iteration } from '../figures/points.ts'
 
 type Steps = IterationOutline['steps']

@@ -1,6 +1,7 @@
 /** Joins the iterations of a stage that have the same settings into points: their median, or their steady window. Pure. */
 
 import {
+  type AnswerPoint,
   type IterationOutline,
   metricOf,
   type Reading,
@@ -9,7 +10,7 @@ import {
 } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { countsInTotals } from '../../work/operations.ts'
-import type { Point } from './curves.ts'
+import type { Measurement } from './measurement.ts'
 import { steadinessOf } from './steady.ts'
 
 export interface Iteration extends IterationOutline {
@@ -22,12 +23,12 @@ export interface Iteration extends IterationOutline {
  * leaves out set-ups and skipped iterations. For repeated runs and steady rules, it sets `repeated` or `steady` in the result of the
  * point's last iteration that ran to its end.
  */
-export function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Point[] {
+export function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Measurement[] {
   const groups = Map.groupBy(
     iterations.filter(({ role }) => role !== 'setup'),
     pointKeyOf,
   )
-  const points: Point[] = []
+  const points: Measurement[] = []
   for (const group of groups.values()) {
     const [first] = group.filter(({ result }) => result.skipped === '')
     if (first !== undefined) points.push({ ...pointOf(stage, first, group), all: ranAt(first, iterations) })
@@ -44,6 +45,14 @@ export function pointKeyOf({ part, steps, repeat }: IterationOutline): string {
   return JSON.stringify([part, steps, repeat?.word])
 }
 
+/**
+ * Groups steps into lines, along which only the first setting varies.
+ * `{ concurrency: [1, 4, 16], block_size: [4KiB, 1MiB] }` makes two lines of three steps.
+ */
+export function linesIn<P extends AnswerPoint>(points: readonly P[]): P[][] {
+  return [...Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, steps.slice(1)])).values()]
+}
+
 function ranAt({ part, steps }: Iteration, iterations: readonly Iteration[]): StageSummary[] {
   const step = JSON.stringify(steps)
   const same = iterations.filter(
@@ -54,9 +63,9 @@ function ranAt({ part, steps }: Iteration, iterations: readonly Iteration[]): St
 
 function pointOf(
   stage: StageOutline,
-  { part, steps, repeat, role }: Iteration,
+  { part, steps, repeat, role, depths }: Iteration,
   group: readonly Iteration[],
-): Omit<Point, 'all'> {
+): Omit<Measurement, 'all'> {
   const ran = group.map(({ result }) => result).filter(({ skipped }) => skipped === '')
   const whole = ran.filter(({ outcome }) => outcome === 'complete' || outcome === 'degraded')
   const rule = repeat?.word === 'round' && whole.length > 0 ? stage.steady : null
@@ -90,6 +99,9 @@ function pointOf(
     ended: '',
     role,
     results,
+    stage,
+    depths,
+    answer: null,
   }
 }
 

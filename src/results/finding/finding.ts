@@ -3,10 +3,10 @@
 import { readingIn, rowOf } from '../../criteria/mod.ts'
 import { memoryCauses } from '../checks/reached-storage.ts'
 import { wasThrottled } from '../figures/busy.ts'
-import { wasOverloaded } from '../figures/curves.ts'
+import { bestOf, curveOf } from '../figures/curves.ts'
+import { wasOverloaded } from '../figures/outside-steps.ts'
 import { clientLimitsIn, hadClearRoom, slowEndpointsIn, slowHostsIn, usualCauses } from './clients.ts'
 import {
-  byRate,
   demandOf,
   type Growth,
   growthAround,
@@ -29,8 +29,7 @@ const BUSY_LANES_MIN = 0.5
 
 /** Returns the finding of a stage. `steps`: its only measurement, or the steps of its sweep, which differ only in the amount of load. */
 export function findingOf(steps: readonly [Step, ...Step[]]): Finding {
-  const carried = steps.filter((step) => step.isWhole && step.outside === undefined && !wasOverloaded(step.results))
-  const [best = steps[0]] = (carried.length > 0 ? carried : steps).toSorted(byRate)
+  const best = curveOf(steps).fastest ?? bestOf(steps, 'ops') ?? steps[0]
 
   const sequences = best.results.map(({ sequence }) => sequence)
   return { sequences, limits: limitsOf(best, steps), cache: cacheIn(best) }

@@ -2,6 +2,7 @@
 
 import { ofMainLoad, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { bestOf } from '../figures/curves.ts'
 import { isBelowRate } from '../figures/step-load.ts'
 import type { Step } from './types.ts'
 
@@ -28,10 +29,16 @@ export function growthAround(best: Step, steps: readonly Step[]): Growth | undef
   const own = inFlightOf(best)
   if (!(own > 0)) return undefined
 
-  const [deeper] = steps.filter((one) => inFlightOf(one) >= MORE_LOAD_MIN * own).sort(byRate)
+  const deeper = bestOf(
+    steps.filter((one) => inFlightOf(one) >= MORE_LOAD_MIN * own),
+    'ops',
+  )
   if (deeper !== undefined) return growthBetween(best, deeper)
 
-  const [shallower] = steps.filter((one) => inFlightOf(one) > 0 && MORE_LOAD_MIN * inFlightOf(one) <= own).sort(byRate)
+  const shallower = bestOf(
+    steps.filter((one) => inFlightOf(one) > 0 && MORE_LOAD_MIN * inFlightOf(one) <= own),
+    'ops',
+  )
   return shallower && growthBetween(shallower, best)
 }
 
@@ -62,9 +69,6 @@ export function settingOf({ lower, upper }: Growth): 'agents' | 'jobs' | 'depth'
   const hasOnlyMoreJobs = hasGrown(({ jobs = 0 }) => jobs) && !hasGrown(({ lanes = 0, jobs = 1 }) => lanes / jobs)
   return hasOnlyMoreJobs ? 'jobs' : 'depth'
 }
-
-/** Sorts the fastest step first. */
-export const byRate = (a: Step, b: Step): number => rateOf(b) - rateOf(a)
 
 export const rateOf = (step: Step): number => metricOf(step, 'ops')
 

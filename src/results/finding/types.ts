@@ -1,7 +1,6 @@
 /** What limited a measured stage, and the evidence from which that is found. `--json` prints findings as they are. Data only. */
 
-import type { AnswerPoint } from '../../criteria/answer-schema.ts'
-import type { StageSummary } from '../../criteria/summary-schema.ts'
+import type { Measurement } from '../figures/measurement.ts'
 
 /** One thing that limited the rate. `percent` says how full it was. */
 export type Limit =
@@ -85,9 +84,8 @@ export interface ServerEvidence {
   readonly hasDiskTraffic: boolean
 }
 
-/** A stage, or one step of its sweep, with all its repeats. */
-export interface Step extends Pick<AnswerPoint, 'metrics' | 'isWhole' | 'outside' | 'lacksAgents'> {
-  readonly results: readonly StageSummary[]
+/** A measurement, with what its run knows about the machines. */
+export interface Step extends Measurement {
   /** All agents ran on one host, so a slow agent isn't a slow host. */
   readonly isOnOneHost?: boolean
   /** Missing in a run without `--servers`. */

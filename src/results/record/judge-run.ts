@@ -31,7 +31,7 @@ import { doubtAboutReads } from './cached-reads.ts'
 import { type DirectedDoubt, doubtOf, doubtsAbout, doubtsIn, spoilsRun } from './doubts.ts'
 import { remarksOn } from './remarks.ts'
 import { type Requirement, requirementsOf } from './requirements.ts'
-import { checkOfStep, isAbout, type MeasuredPoint, mustMeet, pointsOf } from './steps.ts'
+import { checkOfStep, isAbout, mustMeet, type RecordedStep, recordedSteps } from './steps.ts'
 import { CacheHistory } from './warm-share.ts'
 
 export interface Judged {
@@ -73,7 +73,7 @@ export interface JudgedRun {
 interface StageFacts {
   readonly stage: StageOutline
   readonly iterations: readonly StageSummary[]
-  readonly points: readonly MeasuredPoint[]
+  readonly points: readonly RecordedStep[]
   readonly checks: readonly Check[]
   readonly doubts: readonly DirectedDoubt[]
   readonly caches: CacheHistory
@@ -85,7 +85,8 @@ interface StageFacts {
  */
 export function judgeRun(run: RunSummary): JudgedRun {
   const caches = new CacheHistory(run.stages)
-  const stages = run.outline.stages.map((stage) => factsOf(stage, run, caches))
+  const steps = Map.groupBy(recordedSteps(run), ({ stage }) => stage)
+  const stages = run.outline.stages.map((stage) => factsOf(stage, steps.get(stage) ?? [], run, caches))
 
   const otherChecks = run.checks.filter((check) => !stages.some(({ checks }) => checks.includes(check)))
   const doubts = [...stages.flatMap((one) => one.doubts), ...doubtsIn(otherChecks, run.stages, [])]
@@ -100,13 +101,18 @@ export function judgeRun(run: RunSummary): JudgedRun {
   return { stages: stages.map(judgeStage), objections, isSound }
 }
 
-function factsOf(stage: StageOutline, run: RunSummary, caches: StageFacts['caches']): StageFacts {
+function factsOf(
+  stage: StageOutline,
+  points: readonly RecordedStep[],
+  run: RunSummary,
+  caches: StageFacts['caches'],
+): StageFacts {
   const sequences = new Set(stage.iterations.map(({ sequence }) => sequence))
   const iterations = run.stages.filter(({ sequence }) => sequences.has(sequence))
   const checks = run.checks.filter((check) => check.stage === stage.name)
   const doubts = doubtsIn(checks, iterations, stage.limits ?? stage.expect)
 
-  return { stage, iterations, points: pointsOf(stage, iterations, run), checks, doubts, caches }
+  return { stage, iterations, points, checks, doubts, caches }
 }
 
 function judgeStage(facts: StageFacts): JudgedStage {
@@ -130,7 +136,7 @@ function remarksOfRow({ limit, result }: JudgedRow, { stage, points }: StageFact
   return judged.flatMap((point) => remarksOn(stage, limit, point))
 }
 
-function judgeStep(point: MeasuredPoint, requirements: readonly Requirement[], facts: StageFacts): JudgedStep {
+function judgeStep(point: RecordedStep, requirements: readonly Requirement[], facts: StageFacts): JudgedStep {
   const limits = new Map<string, Judged>()
 
   for (const { name, limit } of requirements) {
@@ -196,7 +202,7 @@ function iterationsBehind(limit: MetricExpectation, { points, iterations }: Stag
 }
 
 /** A step only proves the rate because it meets the other limits too, so its doubts touch all of them. */
-function pointsBehind(limit: MetricExpectation, points: readonly MeasuredPoint[]): MeasuredPoint[] {
+function pointsBehind(limit: MetricExpectation, points: readonly RecordedStep[]): RecordedStep[] {
   const answers = points.filter(({ isChosen }) => isChosen)
   const forRate = stepsForRate(answers, points)
   const behind = demandsRate(limit) ? forRate : [...new Set([...answers, ...forRate])]

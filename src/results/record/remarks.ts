@@ -12,20 +12,20 @@ import {
 } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { timedIn } from '../../work/results/stats.ts'
-import { checkOfStep, type MeasuredPoint } from './steps.ts'
+import { checkOfStep, type RecordedStep } from './steps.ts'
 
 /**
  * Returns the caveats that an acceptance record notes about a limit that held, such as a run that missed it, or too few operations for its
  * percentile. `point`: one that the limit was judged at.
  */
-export function remarksOn(stage: StageOutline, limit: MetricExpectation, point: MeasuredPoint): Cause[] {
+export function remarksOn(stage: StageOutline, limit: MetricExpectation, point: RecordedStep): Cause[] {
   if (limit.metric === 'pause' || limit.metric === 'recovery') return point.results.flatMap(effectOfCommands)
 
   return [...missedRuns(stage, limit, point), ...tooFewOperations(limit, point)]
 }
 
 /** The median of 20, 30 and 600 ms meets `p99_below: 300ms`, although one run didn't. */
-function missedRuns(stage: StageOutline, limit: MetricExpectation, point: MeasuredPoint): Cause[] {
+function missedRuns(stage: StageOutline, limit: MetricExpectation, point: RecordedStep): Cause[] {
   const missed = point.results.filter((run) => {
     const alone = { ...point, metrics: run.metrics, results: [run], all: [run] }
     return checkOfStep(stage, limit, alone)?.result === 'broken'
@@ -37,7 +37,7 @@ function missedRuns(stage: StageOutline, limit: MetricExpectation, point: Measur
 }
 
 /** A p99 is about one operation in 100, and `errors_below: 0.1%` about one in 1,000. Fewer may have had none by chance. */
-function tooFewOperations(limit: MetricExpectation, { results }: MeasuredPoint): Cause[] {
+function tooFewOperations(limit: MetricExpectation, { results }: RecordedStep): Cause[] {
   const share = limit.metric === 'errors' ? limit.limit / 100 : (metricOf(limit.metric)?.tail ?? 0)
   if (share === 0) return []
 

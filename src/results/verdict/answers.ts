@@ -13,11 +13,11 @@ import {
   type StageSummary,
   type Verdict,
 } from '../../criteria/mod.ts'
-import type { Point } from '../figures/curves.ts'
+import { type Measurement, storedPoint } from '../figures/measurement.ts'
 import { joinReadings } from '../figures/points.ts'
 
 interface Concluded {
-  readonly points: readonly Point[]
+  readonly points: readonly Measurement[]
   /** The metrics by which its kind is judged. */
   readonly wanted: readonly string[]
   /** The iterations that ran. */
@@ -55,7 +55,7 @@ export function answerOf(stage: StageOutline, concluded: Concluded): Answer[] {
     text: answerInWords(concluded),
     main,
     expectations,
-    points: points.map(({ role: _role, results: _results, all: _all, ...stored }) => stored),
+    points: points.map(storedPoint),
   }
   return [answer]
 }
@@ -75,7 +75,7 @@ function isSpecial(name: string): boolean {
 /** Each part has a headline. The first limit, or the kind's own metric, may be about a later part: `lost` comes from the audit. */
 function headlineOfStage(
   { expect }: StageOutline,
-  parts: readonly Point[],
+  parts: readonly Measurement[],
   main: readonly string[],
 ): Reading | undefined {
   const ofParts = parts.flatMap((point) => headlineOf(point, main, expect) ?? [])
@@ -92,7 +92,7 @@ function answerInWords({ results, stated }: Concluded): string {
 }
 
 /** One point for each part. Only a part with turns has several chosen points. */
-function worstOfTurns(chosen: readonly Point[]): Point[] {
+function worstOfTurns(chosen: readonly Measurement[]): Measurement[] {
   return [...Map.groupBy(chosen, ({ part }) => part).values()].flatMap((own) => {
     const turns = own.map(({ metrics, results }) => ({ metrics, name: results[0]?.name ?? '' }))
     return own.slice(0, 1).map((first) => ({ ...first, metrics: joinReadings(turns, { isWorst: true }) }))

@@ -19,7 +19,7 @@ import {
 } from '../../criteria/mod.ts'
 import { chaosCauses } from '../checks/chaos.ts'
 import { runCompletenessCauses } from '../checks/complete.ts'
-import { appliesToEachStep, type Gaps, judgeExpectations, keyOf } from '../checks/expectations.ts'
+import { appliesToEachStep, type Gaps, isAbout, judgeExpectations, keyOf } from '../checks/expectations.ts'
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
 import { wasRateHeldUp } from '../checks/lease-waits.ts'
@@ -27,13 +27,13 @@ import { leftCauses } from '../checks/left.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { nothingMeasured } from '../checks/nothing-measured.ts'
-import { markRateSteps } from '../checks/rate-steps.ts'
 import { removalCauses } from '../checks/removal.ts'
 import { checksOfStage, concernsAnswer, isToldByPeak } from '../checks/stage-checks.ts'
 import { lackingStepIn, withinLimitCauses } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
 import { wasThrottled } from '../figures/busy.ts'
-import { answersOfEachSize, chooseAnswerPoints, isSearch, type Point, stepsForRate } from '../figures/curves.ts'
+import { answersOfEachSize, chooseRateSteps, chooseSteps, isSearch, stepsForRate } from '../figures/curves.ts'
+import type { Measurement } from '../figures/measurement.ts'
 import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
 import { describeUnsteady } from '../figures/steady.ts'
 import { exceedsErrorShare } from '../figures/step-load.ts'
@@ -131,14 +131,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const { limit, stepKind, isPeak = false } = stage
   const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations)
-  const wanted = chooseAnswerPoints(points, metrics, {
-    limit,
-    stepKind,
-    isPeak,
-    acceptsBusy: stage.acceptsBusy,
-    wholeSweep: wholeSweepOf(stage, run),
-    excusedIn,
-  })
+  const wanted = chooseSteps(points, metrics, { ...stage, wholeSweep: wholeSweepOf(stage, run), excusedIn })
   if (isPeak) markPeaks(points, run.hostCauses)
 
   // 2. Compare the answer with the limits of the plan.
@@ -157,7 +150,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     seesSmallShares: !FINDINGS.some((kind) => kind.hidesFailures?.(stage.type)),
     scaled: scaledIn(stage, points),
   }
-  if (stepKind === 'list' || stepKind === 'search') markRateSteps(points, limitsOf(stage), wanted[0] ?? '', gaps)
+  if (stepKind === 'list' || stepKind === 'search') proveRates(points, limitsOf(stage), wanted[0] ?? '', gaps)
   for (const point of points) addCausesOfPoint(point, stage, run)
   const expected = judgeInto(results, stage, points, gaps)
 
@@ -186,6 +179,24 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   return { answers, checks, disturbances: excused.flatMap(({ disturbances }) => disturbances) }
 }
 
+/** Lets another step than the chosen one meet a lower limit on the rate. */
+function proveRates(
+  points: readonly Measurement[],
+  limits: readonly MetricExpectation[],
+  headline: string,
+  gaps: Gaps,
+): void {
+  // Work that is missing elsewhere in the stage is the same for all steps, and counts when the limit is judged.
+  const ofStep = { ...gaps, iterations: [], lacking: [] }
+
+  chooseRateSteps(
+    points,
+    headline,
+    (curve) => limits.filter((limit) => curve.some((step) => isAbout(limit, step))),
+    (step, own) => judgeExpectations(own, [step], ofStep).every(({ cause }) => resultOf(cause) === 'held'),
+  )
+}
+
 /** Returns the measured iterations of all stages that have this stage's `sweep` name. Empty if no other stage has it. */
 function wholeSweepOf({ sweep }: StageOutline, { planned, bySequence }: Run): StageSummary[] {
   const stages = planned.filter((one) => sweep !== undefined && one.sweep === sweep)
@@ -196,7 +207,7 @@ function wholeSweepOf({ sweep }: StageOutline, { planned, bySequence }: Run): St
 }
 
 /** Gives the iterations of a point the causes that only a measurement has, such as a slow host. */
-function addCausesOfPoint(point: Point, stage: StageOutline, run: Run): void {
+function addCausesOfPoint(point: Measurement, stage: StageOutline, run: Run): void {
   const ran = point.sequences.flatMap((sequence) => run.bySequence.get(sequence) ?? [])
   for (const result of ran.filter(isMeasurement)) {
     addCauses(result, [...measuredCauses(result), ...(run.hostCauses.get(result.sequence) ?? [])])
@@ -219,12 +230,12 @@ function addCausesOfPoint(point: Point, stage: StageOutline, run: Run): void {
 }
 
 /** Tells whether a point answers for its stage, or proves its rate. */
-function isJudged({ isChosen, provesRate = false }: Point): boolean {
+function isJudged({ isChosen, provesRate = false }: Measurement): boolean {
   return isChosen || provesRate
 }
 
 /** Tells whether every planned round of a point has a result. */
-function hasAllRounds({ sequences }: Point, { iterations }: StageOutline, run: Run): boolean {
+function hasAllRounds({ sequences }: Measurement, { iterations }: StageOutline, run: Run): boolean {
   const first = iterations.find(({ sequence }) => sequence === sequences[0])
   const rounds = iterations.filter((one) => first !== undefined && pointKeyOf(one) === pointKeyOf(first))
 
@@ -244,7 +255,7 @@ function addCauses(result: StageSummary, causes: readonly Cause[]): void {
 /** A stage whose answer is chosen and judged, with what decides its excuses. */
 interface AnsweredStage {
   readonly stage: StageOutline
-  readonly points: readonly Point[]
+  readonly points: readonly Measurement[]
   /** The limits on pauses and recovery that it meets. */
   readonly limits: readonly MetLimit[]
   /** Whether "busy" answers are excused: the plan accepts them, and some operations succeeded. */
@@ -300,7 +311,7 @@ function excuseIteration(
  * Says whether an iteration's step is an overload that bounds the answer of its curve. Undefined unless the step is outside the limit of a
  * curve that has an answer, and the load was the reason.
  */
-function overloadOf(result: StageSummary, stage: StageOutline, points: readonly Point[]): Checked['overload'] {
+function overloadOf(result: StageSummary, stage: StageOutline, points: readonly Measurement[]): Checked['overload'] {
   const chosen = points.filter(({ isChosen }) => isChosen)
   const outside = points.filter((point) => point.outside !== undefined)
   const own = outside.find(({ all }) => all.includes(result))
@@ -319,19 +330,19 @@ function overloadOf(result: StageSummary, stage: StageOutline, points: readonly 
 }
 
 /** Whether its curve has steps within the limit, and all of them come before it. */
-function followsStepsWithin(step: Point, points: readonly Point[]): boolean {
+function followsStepsWithin(step: Measurement, points: readonly Measurement[]): boolean {
   const lastWithin = points.findLastIndex(
     (one) => isOnSameCurve(one, step) && one.role === 'answer' && one.isWhole && one.outside === undefined,
   )
   return lastWithin >= 0 && lastWithin < points.indexOf(step)
 }
 
-function isOnSameCurve(a: Point, b: Point): boolean {
+function isOnSameCurve(a: Measurement, b: Measurement): boolean {
   return a.part === b.part && a.steps[1]?.value === b.steps[1]?.value
 }
 
 /** Returns each planned step of `steps: { agents }`, with its efficiency if it has one. */
-function scaledIn({ iterations }: StageOutline, points: readonly Point[]): Scaled[] {
+function scaledIn({ iterations }: StageOutline, points: readonly Measurement[]): Scaled[] {
   return iterations
     .filter(({ role, steps }) => role === 'answer' && steps.some(({ setting }) => setting === 'agents'))
     .map(({ part, steps }) => {
@@ -361,11 +372,11 @@ function onlyCleans({ metrics }: StageOutline, { ops }: StageSummary): boolean {
 function judgeInto(
   results: readonly StageSummary[],
   stage: StageOutline,
-  points: readonly Point[],
+  points: readonly Measurement[],
   gaps: Gaps,
 ): Cause[] {
   const chosen = points.filter(({ isChosen }) => isChosen)
-  const stepsFor = (limit: MetricExpectation): Point[] => {
+  const stepsFor = (limit: MetricExpectation): Measurement[] => {
     if (demandsRate(limit)) return stepsForRate(chosen, points)
     return appliesToEachStep(limit) && !isSearch(stage, points) ? answersOfEachSize(points) : chosen
   }

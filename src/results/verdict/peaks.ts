@@ -1,7 +1,8 @@
 /** Says in one word what limited the highest rate of a curve with `answer: peak`. Pure. */
 
 import { type Cause, type PeakLimit, readingIn } from '../../criteria/mod.ts'
-import { curvesIn, type Point } from '../figures/curves.ts'
+import type { Measurement } from '../figures/measurement.ts'
+import { linesIn } from '../figures/points.ts'
 import { findingOf } from '../finding/finding.ts'
 import type { Limit, Step } from '../finding/types.ts'
 
@@ -9,13 +10,13 @@ import type { Limit, Step } from '../finding/types.ts'
 type HostCauses = ReadonlyMap<number, readonly Cause[]>
 
 /** Sets `limitedBy` in the chosen point of each curve. It sums up the curve's finding, without the servers' counters. */
-export function markPeaks(points: readonly Point[], hostCauses: HostCauses): void {
-  const stepOf = (point: Point): Step => ({
+export function markPeaks(points: readonly Measurement[], hostCauses: HostCauses): void {
+  const stepOf = (point: Measurement): Step => ({
     ...point,
     results: point.results.map((one) => ({ ...one, causes: [...one.causes, ...(hostCauses.get(one.sequence) ?? [])] })),
   })
 
-  for (const curve of curvesIn(points.filter(({ role }) => role === 'answer'))) {
+  for (const curve of linesIn(points.filter(({ role }) => role === 'answer'))) {
     const peak = curve.find(({ isChosen }) => isChosen)
     if (peak === undefined || !readingIn(peak.metrics, 'ops')?.value) continue
 

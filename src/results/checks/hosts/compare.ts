@@ -61,7 +61,7 @@ export function middleOf<One>(sorted: readonly One[]): One {
 }
 
 /** A host, or its path to an endpoint, in one iteration. */
-export interface Measurement {
+export interface Lag {
   readonly sample: HostSample
   /** Its speed, and that of the healthy ones in the same iteration or pass. A speed is a rate, or 1 / latency. */
   readonly speed: number
@@ -73,7 +73,7 @@ export interface Measurement {
 }
 
 /** Returns how many times as slow a host or path was as the healthy ones: 2.5 for 40 ops/s instead of 100. */
-export function lagIn({ speed, usualSpeed }: Pick<Measurement, 'speed' | 'usualSpeed'>): number {
+export function lagIn({ speed, usualSpeed }: Pick<Lag, 'speed' | 'usualSpeed'>): number {
   return usualSpeed / speed
 }
 
@@ -87,8 +87,8 @@ export function lagIn({ speed, usualSpeed }: Pick<Measurement, 'speed' | 'usualS
  * What healthy ones reach is a median, so that a lucky iteration doesn't count against all others: that of their own turns, or of all
  * iterations if that is higher.
  */
-export function lagAtBest(measurements: readonly Measurement[]): number {
-  const usualIn = (some: readonly Measurement[]): number =>
+export function lagAtBest(measurements: readonly Lag[]): number {
+  const usualIn = (some: readonly Lag[]): number =>
     some.length === 0 ? 0 : middleOf(some.map(({ usualSpeed }) => usualSpeed).sort((a, b) => a - b))
   const reached = Math.max(usualIn(measurements), usualIn(measurements.filter(({ isOwnTurn }) => isOwnTurn)))
 
@@ -99,7 +99,7 @@ export function lagAtBest(measurements: readonly Measurement[]): number {
  * Tells whether the measurements of a host or path are enough for a warning: it isn't cleared by its best one, and was significantly slow
  * in two iterations, or in its only one.
  */
-export function isEvidentIn(measurements: readonly Measurement[]): boolean {
+export function isEvidentIn(measurements: readonly Lag[]): boolean {
   const significant = measurements.filter(({ isSignificant }) => isSignificant)
 
   return (
@@ -108,11 +108,11 @@ export function isEvidentIn(measurements: readonly Measurement[]): boolean {
 }
 
 /** Counts the iterations in which a host or path was at least `lag` times as slow as the healthy ones. */
-export function iterationsWithLag(measurements: readonly Measurement[], lag: number): number {
+export function iterationsWithLag(measurements: readonly Lag[], lag: number): number {
   return countIterations(measurements.filter((one) => lagIn(one) >= lag))
 }
 
-function countIterations(measurements: readonly Measurement[]): number {
+function countIterations(measurements: readonly Lag[]): number {
   return new Set(measurements.map(({ sample }) => sample.stage)).size
 }
 

@@ -9,10 +9,10 @@ import {
   isEvidentIn,
   isSignificantlyLate,
   LAG,
+  type Lag,
   type LatencyRule,
   lagAtBest,
   lagIn,
-  type Measurement,
   middleOf,
   type Suspect,
 } from './compare.ts'
@@ -34,7 +34,7 @@ interface UsedPath {
   readonly iteration: LoadIteration
 }
 
-export interface PathMeasurement extends Measurement, UsedPath {
+export interface PathMeasurement extends Lag, UsedPath {
   /** A healthy path of the same host. */
   readonly usual: PathSample
 }

@@ -9,10 +9,10 @@ import {
   isSignificantlyLate,
   iterationsWithLag,
   LAG,
+  type Lag,
   type LatencyRule,
   lagAtBest,
   lagIn,
-  type Measurement,
   middleOf,
   type Suspect,
   standardError,
@@ -30,7 +30,7 @@ const LATENCY_RULES = [
   { metric: 'p99', key: 'p99Us', times: 5, us: 20_000, ops: 1000, seconds: 5 },
 ] as const satisfies readonly (LatencyRule & { metric: string; ops: number })[]
 
-export interface RateMeasurement extends Measurement {
+export interface RateMeasurement extends Lag {
   /** The hosts whose median is `usualSpeed`. */
   readonly healthy: readonly HostSample[]
   /** Of all hosts. It is below `usualSpeed` if half of them are slow. */
@@ -39,7 +39,7 @@ export interface RateMeasurement extends Measurement {
   readonly isMajority: boolean
 }
 
-export interface LatencyMeasurement extends Measurement {
+export interface LatencyMeasurement extends Lag {
   readonly op: string
   readonly metric: 'p50' | 'p99'
   /** The median host is slow too. */
