@@ -14,7 +14,7 @@ import { type AgentCause, causeOf } from '../work/results/causes.ts'
 import { OutageTracker } from '../work/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from '../work/types.ts'
 import { ContentPools } from './contents/content.ts'
-import { deleteByName, preparedLeft } from './kinds/cleanup/by-name.ts'
+import { deleteByName, namesakesLeft } from './kinds/cleanup/by-name.ts'
 import { removeFolders } from './kinds/cleanup/empty-folders.ts'
 import { finishCleanup } from './kinds/cleanup/hidden-objects.ts'
 import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
@@ -390,7 +390,7 @@ async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, n
 
   const owned = new Ownership([work], lane.job.context)
   await rollOf(lane)?.deleteUnlisted(owned)
-  await deleteByName(lane, preparedLeft(lane, work))
+  await deleteByName(lane, namesakesLeft(lane, work))
   removeFolders(lane, work, owned)
   notes.push(...(await finishCleanup(lane, work, owned)))
 }

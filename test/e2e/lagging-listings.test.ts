@@ -160,7 +160,7 @@ describe('with a listing that lags', { tags: ['soak'] }, () => {
 
     bucket.refuses = ({ method }) => method === 'PUT'
     const { code, summary, codes } = await cleanUp(bucket)
-    expect([code, summary.verdict, bucket.keys]).toEqual([0, 'passed', []])
+    expect([code, summary.verdict, bucket.keys]).toEqual([0, 'doubtful', []])
     expect(codes).toContain('LISTING_UNTESTED')
   })
 

@@ -70,7 +70,10 @@ async function expectFinishedJob(cluster: Cluster, { submitter, log, keys }: Run
   expect(log().findLastIndex(({ op, key }) => op === 'put' && key.startsWith('data/'))).toBeLessThan(loadAt)
   expect(new Set(keys('put', 'data/')).size).toBe(OBJECTS)
   expect(keys('delete')).toEqual(keys('put'))
-  expect(keys('miss')).toEqual([])
+  // A listing that lacks what a lost host has deleted might only lag, so the others try those names once more.
+  const deletedByLost = lost.flatMap((name) => keys('delete', '', name))
+  expect(keys('miss').filter((key) => !deletedByLost.includes(key))).toEqual([])
+  expect(new Set(keys('miss')).size).toBe(keys('miss').length)
   expect(said).not.toContain('--cleanup-run')
 
   const { stages, verdict } = (await cluster.summary()) as unknown as RunSummary

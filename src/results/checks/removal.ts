@@ -117,9 +117,12 @@ function hasDeletedAll({ agents: rows, causes }: StageSummary, agents: readonly 
   return finished.length === agents.length && !causes.some(leavesData)
 }
 
-/** An empty folder isn't data. A summary that is made again has the conclusions of this file already. */
+/** These only make the run DOUBTFUL. An empty folder isn't data, and credentials that may not put can never test a listing. */
+const ONLY_DOUBTS = ['FOLDER_NOT_REMOVED', 'LISTING_UNTESTED']
+
+/** A summary that is made again has the conclusions of this file already. */
 function leavesData(cause: StageSummary['causes'][number]): boolean {
-  if (cause.code === 'FOLDER_NOT_REMOVED' || Object.hasOwn(REMOVAL_CAUSES, cause.code)) return false
+  if (ONLY_DOUBTS.includes(cause.code) || Object.hasOwn(REMOVAL_CAUSES, cause.code)) return false
   return checksOf(cause).includes('cleaned_up') && resultOf(cause) !== 'held'
 }
 

@@ -189,7 +189,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       record.stages.find(({ sequence }) => sequence === stage.sequence - 1),
     ),
     ...wrongDataIn(stage, record),
-    ...putCheckIn(stage),
+    ...putCheckIn(stage, record),
     ...(onlySetsUp ? [] : trendsIn(stage, facts, outlined?.type ?? '', planned)),
   ]
   const effects = causes.map(({ code }) => rowOf(code)?.effect)

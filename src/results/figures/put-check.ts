@@ -3,14 +3,14 @@
 import { type Cause, causeOf } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { EXAMPLES_MAX, type PutCheck } from '../../work/results/put-check.ts'
-import { newestProcesses, type StageRecord, wasExposedIn } from '../reports/plan-record.ts'
+import { newestProcesses, type PlanRecord, type StageRecord, wasExposedIn } from '../reports/plan-record.ts'
 
 interface AgentCheck extends PutCheck {
   readonly agent: string
 }
 
 /** Returns the causes for the puts that an iteration has checked: lost, damaged, missing, unchecked or found. */
-export function putCheckIn(stage: StageRecord): Cause[] {
+export function putCheckIn(stage: StageRecord, record: PlanRecord): Cause[] {
   const { decision, unilateral, members } = stage
   const excluded = decision?.kind === 'release' ? decision.excluded.filter(({ reason }) => reason !== 'failed') : []
 
@@ -24,8 +24,8 @@ export function putCheckIn(stage: StageRecord): Cause[] {
   })
 
   const faults = faultsIn(checks, members.length)
-  if (faults.length > 0 || checks.every(({ expected, balance, doubt }) => (expected ?? balance ?? doubt) === undefined))
-    return faults
+  if (faults.length > 0) return faults.filter((fault) => !repeatsEarlierLoss(fault, stage, record))
+  if (checks.every(({ expected, balance, doubt }) => (expected ?? balance ?? doubt) === undefined)) return []
 
   // An agent that fails in the plan's last stage doesn't count its puts.
   const hasFailedUnchecked = newestProcesses(stage).some(
@@ -45,6 +45,15 @@ export function putCheckIn(stage: StageRecord): Cause[] {
   const verified = sum(checks, (check) => check.verified ?? 0)
   const foundByName = sum(checks, (check) => check.foundByName ?? 0)
   return [causeOf('PUTS_FOUND', { count, verified, ...(foundByName > 0 && { foundByName }) })]
+}
+
+/** A cleanup's count also lacks the objects that earlier stages have already named as lost. */
+function repeatsEarlierLoss({ code, values }: Cause, stage: StageRecord, { stages }: PlanRecord): boolean {
+  if (code !== 'PUTS_MISSING' || values.examples !== undefined) return false
+
+  const earlier = stages.filter(({ sequence }) => sequence < stage.sequence).flatMap(newestProcesses)
+  const told = sum(earlier, ({ result: { putCheck } }) => Math.max(putCheck?.lost?.count ?? 0, putCheck?.unlisted ?? 0))
+  return Number(values.count) <= told
 }
 
 function faultsIn(checks: readonly AgentCheck[], members: number): Cause[] {

@@ -82,7 +82,8 @@ export class Ownership {
    * of this run has given the run's tag for a moment. The plan doesn't own those either: a cleanup must not delete them.
    */
   isForeign(uri: string): boolean {
-    return !hasNameStart(uri, this.#runTag) && !isMark(uri) && !this.has(uri)
+    const isRenamedByRun = hasNameStart(uri, this.#runTag) && isRenamed(uri)
+    return !isRenamedByRun && !isMark(uri) && !this.has(uri)
   }
 
   /**

@@ -34,6 +34,9 @@ export const CLEANUP_CAUSES = {
   },
   LISTING_UNTESTED: {
     severity: 'warning',
+    checks: ['cleaned_up'],
+    result: 'unchecked',
+    verdict: 'doubtful',
     when: "The cleanup couldn't test whether [the bucket's listing lags](../guide/plans.md#listings-that-lag), for example because it may not put objects",
     text: "The cleanup has deleted what {folder} lists, but couldn't test whether that listing lags: {reason}",
   },

@@ -29,6 +29,7 @@ describe('a plan that puts', () => {
     ['a copy of its object', `${BASE}copy-of-new-${PUT}`],
     ['a file in a folder with its tag', `${BASE}new-${PUT}/notes.txt`],
     ['its name in another folder', `file:///mnt/data2/new-${PUT}`],
+    ['the put of another run with its ID, in a subfolder', `${BASE}sub/${PUT}`],
     ['the put of another run', `${BASE}new-${laneTag(context({ run: 'other' }), 0)}7`],
   ])("doesn't own %s", (_, uri) => {
     expect([owned.has(uri), owned.isForeign(uri)]).toEqual([false, true])
@@ -42,9 +43,12 @@ describe('a plan that puts', () => {
     expect(owned.isForeignIn(mount, 'new-notes.txt', [BASE, mount])).toBe(true)
   })
 
-  it.each(['.paceline-in-use', PUT])('neither owns nor objects to %s, a mark or a renamed file', (name) => {
-    expect([owned.has(BASE + name), owned.isForeign(BASE + name)]).toEqual([false, false])
-  })
+  it.each(['.paceline-in-use', `${PUT}_renamed_0_1`])(
+    'neither owns nor objects to %s, a mark or a renamed file',
+    (name) => {
+      expect([owned.has(BASE + name), owned.isForeign(BASE + name)]).toEqual([false, false])
+    },
+  )
 
   it("doesn't own a file that a rename has left in the folder of its puts", () => {
     const inFolder = owning({ putUris: [BASE] })

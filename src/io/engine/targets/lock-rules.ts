@@ -38,6 +38,8 @@ export interface Wanted extends WantedFolder {
   readonly onlyReads?: boolean
   /** The stage creates the folder if it is missing. */
   readonly isCreated?: boolean
+  /** The lock can't keep all other runs away, because they may hold one outside the plan's target. */
+  readonly isExposed?: boolean
 }
 
 /** What a kind of stage says about the folders that it shares with other runs and agents. */

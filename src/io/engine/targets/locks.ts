@@ -262,7 +262,7 @@ export class Locks {
     else name = await this.#lockToChange(folder, lock, context, waiting)
 
     if (name !== null) this.#names.set(folder, name)
-    else this.#wasExposed ||= !onlyReads
+    this.#wasExposed ||= wanted.isExposed === true || (name === null && !onlyReads)
     if (name !== null || onlyReads) this.#ours.add(folder)
     this.#watch(folder, context)
     return folder

@@ -29,18 +29,31 @@ export function runLocksOf(work: StageWork, context: StageContext): Wanted[] {
 export function runLockIn(
   folder: string,
   work: StageWork,
-  { run }: StageContext,
+  { run, targets = [], isNewRun = false }: StageContext,
   credentials?: WorkloadOp['credentials'],
 ): Wanted {
   const { owns } = effectsOf(work)
+  const claimed = claimedFolderAround(folder)
+  const isInTarget = claimed === folder || targets.some((target) => claimed.startsWith(asFolder(target)))
+  const locked = isInTarget ? claimed : folder
   return {
-    base: (owns && preparedFolderAround(folder, owns)) ?? folder,
+    base: (owns && preparedFolderAround(locked, owns)) ?? locked,
+    isExposed: !isInTarget && !isNewRun,
     lock: runLockOf(run),
     store: signedBy('store' in work ? work.store : undefined, credentials),
     needsOthers: false,
     isOptional: true,
     isCreated: true,
   }
+}
+
+/**
+ * Returns the outermost folder whose puts may lie in this one too: puts can be spread over shards such as `0a/`, and KV caches and
+ * consistency stages use all subfolders of theirs. Both runs then meet at one lock.
+ */
+function claimedFolderAround(folder: string): string {
+  const [, deep] = /^(\w+:\/\/.+?\/(?:kv-cache|consistency)\/)/.exec(folder) ?? []
+  return deep ?? folder.replace(/(?<=:\/\/.+\/)(?:[0-9a-f]{2,4}\/)+$/, '')
 }
 
 /** A file in a subfolder of a prepared tree would keep a workload or the cleanup from removing that subfolder. */

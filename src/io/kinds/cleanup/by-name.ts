@@ -1,11 +1,11 @@
 /** Deletes the objects that no listing has shown, by their names. A listing may lag behind the puts by minutes. */
 
 import { describeReason } from '../../../shared/io-errors.ts'
-import { isRemote } from '../../../shared/uri.ts'
 import type { Address } from '../../../work/inventory/acknowledged.ts'
 import type { Leftovers } from '../../../work/inventory/sources.ts'
 import { type Collection, collectionsIn, setsIn } from '../../../work/objects/collections.ts'
-import { has, NO_NUMBERS } from '../../../work/objects/selection.ts'
+import { has } from '../../../work/objects/selection.ts'
+import type { Share } from '../../../work/objects/shares.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import { EXAMPLES_MAX } from '../../../work/results/put-check.ts'
 import type { CleanupWork } from '../../../work/types.ts'
@@ -17,9 +17,13 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 
-/** Deletes objects that may not exist, and warns of those that stay. No row counts these deletes. */
-export async function deleteByName(lane: LaneContext, addresses: Iterable<Address>): Promise<void> {
-  await forEachConcurrently(lane, batchesOf(addresses), lane.job.lanes, async (batch) => {
+/** Deletes objects that may not exist, and warns of those that stay. No row counts these deletes. `most`: requests at a time. */
+export async function deleteByName(
+  lane: LaneContext,
+  addresses: Iterable<Address>,
+  most = lane.job.lanes,
+): Promise<void> {
+  await forEachConcurrently(lane, batchesOf(addresses), most, async (batch) => {
     for (const [folder, own] of Map.groupBy(batch, (address) => address.folder)) {
       const paths = own.map(({ path }) => path)
       const failures = [...(await remove(lane, folder, paths))].filter(([, error]) => !isMissing(error))
@@ -57,25 +61,19 @@ async function remove(lane: LaneContext, folder: string, paths: readonly string[
   return failures
 }
 
-/**
- * Yields the prepared objects of this agent's share that its lanes may have left. In buckets, they have only deleted the listed ones of
- * those that may be missing, so that their count is right. And they have deleted each name through only one endpoint.
- */
-export function* preparedLeft(lane: LaneContext, work: CleanupWork): Generator<Address> {
+/** Yields the prepared objects of this agent's share that its lanes have only deleted through one of several endpoints. */
+export function* namesakesLeft(lane: LaneContext, work: CleanupWork): Generator<Address> {
   const { leftovers, context } = lane.job
   const collections = collectionsIn(work, context)
   const share = preparedShareOf(work, lane.job)
   const setCount = setsIn(work).length
 
   for (const [index, collection] of collections.entries()) {
-    const { tried, namesakes } = leftovers[index] as Leftovers
-    const unsure = collection.bases.every(isRemote) ? tried : NO_NUMBERS
-    if (unsure.count === 0 && namesakes.every(({ numbers }) => numbers.count === 0)) continue
+    const { namesakes } = leftovers[index] as Leftovers
+    if (namesakes.every(({ numbers }) => numbers.count === 0)) continue
 
-    for (const number of numbersIn(share, index)) {
+    for (const number of numbersOfAgent(share, index)) {
       const own = addressIn(collection, number)
-      if (has(unsure, number)) yield own
-
       for (const { set, numbers } of namesakes) {
         // An agent that cleans up for lost ones has all sets again for each of them.
         const other = collections[index - (index % setCount) + set] as Collection
@@ -85,10 +83,15 @@ export function* preparedLeft(lane: LaneContext, work: CleanupWork): Generator<A
   }
 }
 
-function* numbersIn({ sections, trees }: PreparedShare, collection: number): Generator<number> {
-  for (const { first, step, count } of sections[collection]?.flatMap(({ shares }) => shares) ?? []) {
+/** Yields the numbers of the objects in these shares. */
+export function* numbersIn(shares: readonly Share[]): Generator<number> {
+  for (const { first, step, count } of shares) {
     for (let at = 0; at < count; at++) yield first + at * step
   }
+}
+
+function* numbersOfAgent({ sections, trees }: PreparedShare, collection: number): Generator<number> {
+  yield* numbersIn(sections[collection]?.flatMap(({ shares }) => shares) ?? [])
   for (const { first, step, count, subtrees } of trees.filter((tree) => tree.collection === collection)) {
     for (let at = 0; at < count; at++) {
       for (let item = 0; item < subtrees.objects; item++) yield subtrees.numberOf(first + at * step, item)
@@ -96,6 +99,7 @@ function* numbersIn({ sections, trees }: PreparedShare, collection: number): Gen
   }
 }
 
-function addressIn(collection: Collection, number: number): Address {
+/** Returns the folder and the path of a collection's object. */
+export function addressIn(collection: Collection, number: number): Address {
   return { folder: collection.bases[collection.baseOf(number)] ?? '', path: collection.pathOf(number) }
 }

@@ -8,7 +8,7 @@ import { isRemote } from '../../../shared/uri.ts'
 import type { Leftovers } from '../../../work/inventory/sources.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { collectionsIn } from '../../../work/objects/collections.ts'
-import { allBelow, has, intersection, NO_NUMBERS, union } from '../../../work/objects/selection.ts'
+import { allBelow, has, intersection, union } from '../../../work/objects/selection.ts'
 import { objectsIn, type Share } from '../../../work/objects/shares.ts'
 import type { TreeShare } from '../../../work/objects/subtrees.ts'
 import { OPS } from '../../../work/operations.ts'
@@ -239,13 +239,13 @@ export class CleanupLane implements Script {
   *#removeUnsure(): Generator<Next> {
     const { job, assignment } = this.#lane
     for (const from of this.#stores) {
-      const unsure = job.leftovers[from.index]?.unsure ?? NO_NUMBERS
-      const sections = unsure.count === 0 ? [] : (this.#deletes.sections[from.index] ?? [])
+      const leftovers = job.leftovers[from.index] as Leftovers
+      const sections = leftovers.unsure.count === 0 ? [] : (this.#deletes.sections[from.index] ?? [])
       const own = sections.filter((_, at) => at % job.threads === assignment.index % job.threads)
 
       for (const section of this.#fromOwnStart(own)) {
         for (const [at, store] of from.stores.entries()) {
-          const list = () => unsureObjects(this.#lane, from, at, section, unsure)
+          const list = () => unsureObjects(this.#lane, from, at, section, leftovers)
           if (isRemote(store.base)) yield* this.#removeListed(store, [from.index, at, section.start], list)
         }
       }

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runLockOf } from '../../../../src/io/engine/targets/signed-files.ts'
-import { resolveContainment } from '../../../../src/io/mod.ts'
+import { allowPlan, resolveContainment } from '../../../../src/io/mod.ts'
 import type { Engine } from '../../../../src/work/types.ts'
 import {
   agentOf,
@@ -66,6 +66,37 @@ describe.each(['files', 'a bucket'])('on %s', (kind) => {
     expect(await runStage(outer, clean)).toMatchObject({ status: 'ok', objects: { deleted: 3 } })
     const last = await runStage(inner, cleanup([], { putUris: [`${base}sub/`] }))
     expect(last).toMatchObject({ status: 'ok', objects: { deleted: 5 } })
+  })
+
+  it.each(['0a/', '0a/1b/', 'kv-cache/sub/'])('runs with one ID meet, if one puts into %s', async (inner) => {
+    const { base, engineOf } = await start()
+    const outer = inner.startsWith('kv-cache/') ? 'kv-cache/' : ''
+    const putInto = (folder: string, plan: string) =>
+      runStage(engineOf(new TestPlan(plan)), operations([op('put', base + folder)], 3), context({ targets: [base] }))
+
+    expect(await putInto(inner, 'first')).toMatchObject({ status: 'ok' })
+    expect(await putInto(outer, 'second')).toMatchObject({ code: 'IN_USE' })
+  })
+
+  it("a run whose target may be another run's shard knows that its lock doesn't keep that run away", async () => {
+    const { base, engineOf } = await start()
+    const putInto = (target: string) =>
+      runStage(engineOf(new TestPlan(target)), operations([op('put', target)], 3), context({ targets: [target] }))
+
+    expect((await putInto(`${base}0a/`)).wasExposed).toBe(true)
+    expect((await putInto(`${base}other/`)).wasExposed).toBeUndefined()
+  })
+
+  it('a delete in subfolders takes no puts of another run with the ID', async () => {
+    const { base, objects, puts, engineOf } = await start()
+    const deletes = operations([op('delete', `${base}**`)], 8)
+    const withoutAllow = allowPlan(resolveContainment([], false), [base])
+    const outer = startEngine(withoutAllow, { works: [puts, deletes] }, new TestPlan('outer'))
+    await runStage(engineOf(new TestPlan('inner')), operations([op('put', `${base}sub/`)], 5))
+    await runStage(outer, puts)
+
+    expect(await runStage(outer, deletes)).toMatchObject({ code: 'NOT_ALLOWED' })
+    expect((await objects()).filter((name) => name.includes('obj_'))).toHaveLength(8)
   })
 
   it('if two runs start at the same moment, only the agents of one put', async () => {

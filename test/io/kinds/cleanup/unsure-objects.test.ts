@@ -15,7 +15,14 @@ async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT', warn = vi.fn()) {
   }
 
   const from = { collection, stores: [{ base, entries }] }
-  const batches = unsureObjects({ warn } as never, from as never, 0, sectionsOf(collection)[0] as never, allBelow(3))
+  const leftovers = { unsure: allBelow(3), tried: allBelow(0) }
+  const batches = unsureObjects(
+    { warn } as never,
+    from as never,
+    0,
+    sectionsOf(collection)[0] as never,
+    leftovers as never,
+  )
   const names: string[] = []
   for await (const batch of batches) names.push(...batch)
   return names
