@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { parsePlan } from '../../src/cli/mod.ts'
+import { disturbedRuns, exitsOf, LAYOUTS, slowerRuns } from '../../test/report/compare/disturbed.ts'
 import { normal, TEN_STAGES } from '../../test/report/compare/generated.ts'
 import {
   alarmsOfSingleRuns,
@@ -46,6 +47,12 @@ function printShares(trials: number): void {
   for (const [name, noise] of Object.entries(NOISES)) {
     print(`20 healthy nights with ${name} noise, exit code 7`, failedHistories(trials, 1, noise, 2))
     print(`the last five of them lose 15 %, exit code 7`, failedHistories(trials, 0.85, noise, 2))
+  }
+
+  for (const layout of LAYOUTS) {
+    const share = (exit: number, exits: readonly number[]) => exits.filter((one) => one === exit).length / trials
+    print(`${layout}, a disturbed client, exit code 7`, share(7, exitsOf(trials, layout, disturbedRuns)))
+    print(`${layout}, a calm client and 20 % less, exit code 7`, share(7, exitsOf(trials, layout, slowerRuns)))
   }
 
   for (const layout of ['two labels', 'before and after'] as const)

@@ -16,7 +16,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
-import { compareMany, judge, measuredRun } from '../../src/report/mod.ts'
+import { compareMany, measuredRun } from '../../src/report/mod.ts'
 import { type RunSummary, readSummary, readTotals, type StageTotal } from '../../src/results/mod.ts'
 
 const { values } = parseArgs({
@@ -87,13 +87,14 @@ const alarms = { equal: 0, slower: 0 }
 
 function compare(kind: keyof typeof alarms, base: Run | undefined, other: Run | undefined): void {
   if (base === undefined || other === undefined) throw new Error('A run is missing')
-  const comparison = compareMany([base, other].map(({ summary, totals }) => measuredRun(summary, { totals })))
-  const figures = comparison.stages[0]?.measures.filter(({ name }) => name === 'IOPS' || name === 'p99') ?? []
+  const runs = [base, other].map(({ summary, totals }) => measuredRun(summary, { totals }))
+  const { table, exit } = compareMany(runs, { failAbove: LIMIT })
+  const figures = table.rows.filter(({ name }) => name === 'IOPS' || name === 'p99')
   if (figures.length === 0) throw new Error('The comparison has no figures, so it could raise no alarm')
 
   const percent = (share: number | null = null) => (share === null ? 'unknown' : `${(100 * share).toFixed(1)} %`)
-  const texts = figures.map(({ name, change, noise }) => `${name} ${percent(change)} (noise ${percent(noise)})`)
-  const isWorse = judge(comparison, LIMIT).changes.some(({ verdict }) => verdict === 'worse')
+  const texts = figures.map(({ name, cells }) => `${name} ${percent(cells[1]?.difference?.change)}`)
+  const isWorse = exit === 7
   console.log(`${kind}: ${texts.join(', ')}${isWorse ? ': alarm' : ''}`)
   if (isWorse) alarms[kind] += 1
 }

@@ -18,7 +18,12 @@ export function tellingReading(
   metric: string,
   op: string | null = null,
 ): Reading | undefined {
-  const all = results.map(ofMainLoad).flatMap(({ ops }) => ops)
-  const own = all.filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
-  return areTooFew(metric, own) ? undefined : readingIn(metrics, metric, op)
+  const count = timedCount(results.map(ofMainLoad), op)
+  return areTooFew(metric, [{ count }]) ? undefined : readingIn(metrics, metric, op)
+}
+
+/** Returns how many operations of these iterations have a latency. `op`: null for all that count in totals. */
+export function timedCount(results: readonly StageSummary[], op: string | null): number {
+  const own = results.flatMap(({ ops }) => ops).filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
+  return sum(own, ({ count, unanswered = 0 }) => count + unanswered)
 }

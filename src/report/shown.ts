@@ -289,8 +289,9 @@ export interface ComparedCharts {
 }
 
 export interface ShownComparison extends Omit<ComparedCharts, 'loads'> {
-  /** Which group is the best, or what has changed. Null for a comparison that an older release saved. */
-  readonly sentence: TonedText | null
+  readonly title: string
+  /** Which group is the best, or what has changed. */
+  readonly sentence: TonedText
   /** The change of each headline over time. It has no rows for two runs, or for different tests. */
   readonly headlines: Table
   /** Null if nothing was to be judged. */
@@ -320,6 +321,6 @@ export interface ShownComparison extends Omit<ComparedCharts, 'loads'> {
       })
     | null
   readonly bars: readonly BarChart[]
-  /** Trends over many runs, and the charts of a comparison that was saved as JSON. */
+  /** Trends over many runs. */
   readonly charts: readonly Chart[]
 }

@@ -6,7 +6,6 @@ import { readResults } from '../results/folder/reader.ts'
 import { type RunSummary, readRemains, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
-import type { Judgement } from './compare/regressions.ts'
 import type { ComparedRun, Comparison } from './compare/types.ts'
 import { comparisonInTerminal } from './compare/views/comparison-text.ts'
 import { shownComparison } from './compare/views/shown-comparison.ts'
@@ -39,19 +38,15 @@ export function reportPage(folder: PageFolder, files: readonly string[] = []): s
   })
 }
 
-/**
- * Writes a comparison to `file` as one self-contained HTML page. `judgement`: null if nothing was to be judged. `dirs`: the result folders
- * of its runs, whose reports it links to.
- */
+/** Writes a comparison to `file` as one self-contained HTML page. `dirs`: the result folders of its runs, whose reports it links to. */
 export async function writeComparison(
   file: string,
   comparison: Comparison,
-  judgement: Judgement | null = null,
   dirs: ReadonlyMap<ComparedRun, string> = new Map(),
 ): Promise<void> {
-  const data = shownComparison(comparison, judgement, 'page', await linksToReports(file, dirs))
-  const title = `Run comparison: ${comparison.base.name}, ${comparison.other.name}${data.verdict === null ? '' : `: ${data.verdict.text}`}`
-  const text = comparisonInTerminal(comparison, judgement)
+  const data = shownComparison(comparison, 'page', await linksToReports(file, dirs))
+  const title = data.verdict === null ? data.title : `${data.title}: ${data.verdict.text}`
+  const text = comparisonInTerminal(comparison)
   await writeWhole(file, renderPage({ title, main: 'compare', styles: ['compare'], data, text }))
 }
 

@@ -13,6 +13,7 @@ export {
 } from './checks/hosts/consequences.ts'
 export type { HostSample } from './checks/hosts/load-iterations.ts'
 export { chooseSuspects } from './checks/hosts/rates.ts'
+export { interferenceIn } from './checks/interference.ts'
 export { speedText } from './diagnosis/sentences.ts'
 export { bestSpeed, type Speed, type Trial, totalSpeed, trialsIn } from './diagnosis/trials.ts'
 export { type Curve, curveOf, failedIn, isAlongSizes, isLevelKnee, isSize } from './figures/curves.ts'

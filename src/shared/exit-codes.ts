@@ -12,6 +12,9 @@ export const EXIT_EXPECTATION_NOT_MET = 7
 /** The storage has lost or corrupted data that it had acknowledged. */
 export const EXIT_DATA_LOST = 8
 
+/** A comparison couldn't tell whether the storage got worse, for example because the client was stalled. */
+export const EXIT_NOT_MEASURED = 9
+
 /** What shells report for SIGINT and SIGTERM. */
 export const EXIT_INTERRUPTED = 130
 export const EXIT_TERMINATED = 143

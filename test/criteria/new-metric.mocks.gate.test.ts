@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { LiveOptions } from '../../src/agent/live/live-report.ts'
 import { Metrics } from '../../src/agent/live/prometheus.ts'
-import { comparisonInTerminal, judge, renderTable, reportOf } from '../../src/report/mod.ts'
+import { comparisonInTerminal, renderTable, reportOf } from '../../src/report/mod.ts'
 import type { StageResult } from '../../src/work/types.ts'
 import { compareRuns } from '../report/compare/two-runs.ts'
 import { ResultsSoFar } from '../results/outlined.ts'
@@ -75,9 +75,11 @@ describe.each([
   })
 
   it('is compared and judged', () => {
-    const comparison = compareRuns(resultsWith(better).summary(END), resultsWith(worse).summary(END))
-    expect(comparisonInTerminal(comparison, null)).toMatch(change)
-    expect(judge(comparison, 0.1).changes).toMatchObject([{ stage: 'read', name: title, verdict: 'worse' }])
+    const comparison = compareRuns(resultsWith(better).summary(END), resultsWith(worse).summary(END), {
+      failAbove: 0.1,
+    })
+    expect(comparisonInTerminal(comparison)).toMatch(change)
+    expect(comparison.judgement?.changes).toMatchObject([{ stage: 'read', name: title, verdict: 'worse' }])
   })
 
   it('is in /metrics', async () => {

@@ -116,8 +116,7 @@ it('the flag that a comparison names gives a line the load of an older release',
   await writeFile(path.join(cluster.folder, 'old.yaml'), yaml.replace(/^ *jobs: auto\n/gm, ''))
   const old = { ...(await measure('run', 'old.yaml', '--agents', '1')).summary, format: 8 as const }
   const against = (summary: RunSummary): string =>
-    compareMany([measuredRun({ ...old, label: 'old' }, {}), measuredRun({ ...summary, label: 'new' }, {})]).trend
-      ?.text ?? ''
+    compareMany([measuredRun({ ...old, label: 'old' }, {}), measuredRun({ ...summary, label: 'new' }, {})]).trend.text
 
   expect(against(today.summary)).toContain('--jobs 1')
   expect(against((await measure(...line, '--jobs', '1')).summary)).not.toMatch(/loads differ|changed the load/)

@@ -1,7 +1,8 @@
 /** A shell loop under one label, a list, and any split between the two are the same study. */
 
 import { expect, it } from 'vitest'
-import { compareMany, judge, measurementsInCsv, verdictOfJudgement } from '../../src/report/mod.ts'
+import { compareMany, measurementsInCsv } from '../../src/report/mod.ts'
+import { usualChart } from '../../src/report/page/charts/sweep-view.ts'
 import { Prng } from '../sim/prng.ts'
 import { BY_DEPTH, runOfLine, type Speed } from './studies.ts'
 
@@ -52,8 +53,9 @@ async function shapeOf(before: readonly string[], after: readonly string[]) {
   for (const line of before) runs.push(await runOfLine(line, 'before'))
   for (const line of after) runs.push(await runOfLine(line, 'after', faster))
 
-  const comparison = compareMany(runs)
-  const { rows = [], charts = [], settings } = comparison.table ?? {}
+  const comparison = compareMany(runs, { failAbove: 0.1 })
+  const { rows, settings } = comparison.table
+  const charts = [...comparison.drawn.sweeps.map(usualChart), ...comparison.drawn.percentiles]
   const [head = '', ...body] = measurementsInCsv(runs).trim().split('\r\n')
   const stepAt = head.split(',').indexOf('step')
 
@@ -75,8 +77,8 @@ async function shapeOf(before: readonly string[], after: readonly string[]) {
       ),
     ].sort(),
     warnings: comparison.warnings.filter((text) => /differ|only in/.test(text)),
-    unjudged: comparison.unjudged,
-    verdict: verdictOfJudgement(judge(comparison, 0.1)),
+    unjudged: comparison.judgement?.unjudged ?? [],
+    verdict: comparison.judgement?.verdict,
   }
 }
 

@@ -10,7 +10,7 @@ import { describedOutline, parsePlan } from '../../src/plan/mod.ts'
 import { loadDifferencesOf } from '../../src/report/compare/table/load-differences.ts'
 import { studyOf } from '../../src/report/compare/table/study.ts'
 import { phaseRows } from '../../src/report/load/phases.ts'
-import { compareMany, judge, type MeasuredRun, verdictOfJudgement } from '../../src/report/mod.ts'
+import { compareMany, type MeasuredRun } from '../../src/report/mod.ts'
 import { sweepsOfRun } from '../../src/report/study/sweeps.ts'
 import { withLoads } from '../../src/results/folder/migrations/plan.ts'
 import { samplesOf, unpack } from '../released/results/samples.ts'
@@ -30,7 +30,7 @@ const loop = (start: string, flag: string, ...values: readonly (string | number)
   values.map((value) => `${start} ${flag} ${value}`)
 const namesOf = (runs: readonly MeasuredRun[]) =>
   studyOf(runs, null).steps.flatMap(({ name, newest }) => (newest.main.length > 0 ? name : []))
-const verdictOf = (runs: readonly MeasuredRun[]) => verdictOfJudgement(judge(compareMany(runs), 0.1))
+const verdictOf = (runs: readonly MeasuredRun[]) => compareMany(runs, { failAbove: 0.1 }).judgement?.verdict
 
 describe('the load of a stage', () => {
   it.each([
@@ -114,7 +114,7 @@ describe('loops under one label', () => {
   it('have a column for each night, in either order of the loops', async () => {
     for (const lines of [[...night, ...night], night.flatMap((line) => [line, line])]) {
       const runs = await runsOf('nightly', lines)
-      expect(compareMany(runs).table?.columns.map((column) => column.runs.length)).toEqual([2, 2])
+      expect(compareMany(runs).table.columns.map((column) => column.runs.length)).toEqual([2, 2])
       expect(verdictOf(runs)).toBe('passed')
     }
   })
@@ -132,7 +132,9 @@ describe('loops under one label', () => {
     ['stage put is missing', [...Array(2).fill('s3://bucket put get --size 4k'), GET]],
     ['the newest run has no load that an older run has', [GET, GET, 's3://bucket stat']],
   ])("aren't judged if %s", async (reason, lines) => {
-    expect(compareMany(await runsOf('nightly', lines)).unjudged.join()).toContain(reason)
+    expect(compareMany(await runsOf('nightly', lines), { failAbove: 0.1 }).judgement?.unjudged?.join()).toContain(
+      reason,
+    )
   })
 })
 
@@ -154,7 +156,7 @@ describe('a folder of 0.8.0', () => {
 
     const nightly: MeasuredRun[] = old.map((run) => ({ ...run, about: { ...run.about, label: 'nightly' } }))
     nightly.push(...(await runsOf('nightly', ['/mnt/x read --size 8m --agents 2 --concurrency 1,4'])))
-    expect(compareMany(nightly).trend?.text).toContain('--depth 1')
+    expect(compareMany(nightly).trend.text).toContain('--depth 1')
   })
 
   it('gets curves and repeats from the stages of its line', async () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { describedOutline, parsePlan } from '../../src/plan/mod.ts'
 import { measuredSteps } from '../../src/report/compare/table/steps.ts'
-import { compareMany, judge, measuredRun, overviewOf, renderPhases, renderTable } from '../../src/report/mod.ts'
+import { compareMany, measuredRun, overviewOf, renderPhases, renderTable } from '../../src/report/mod.ts'
 import { loadsInWords } from '../../src/report/study/sweeps.ts'
 import { withLoads } from '../../src/results/folder/migrations/plan.ts'
 import { plainResult } from '../../src/work/results/result.ts'
@@ -101,7 +101,7 @@ describe('a load beside a neighbour', () => {
     ])
     const work = workOf([SHOP, { ...BACKUP, name: 'neighbour' }])
     const stats = work.result?.stats?.map((one) => (one.job === 'shop' ? one : { ...one, op: 'put' as const })) ?? []
-    const steps = measuredSteps(summaryOf(yaml, [{ ...work, result: { ...work.result, stats } }]), [])
+    const steps = measuredSteps(summaryOf(yaml, [{ ...work, result: { ...work.result, stats } }]))
 
     expect(steps[0]).toMatchObject({ entry: null, concurrency: 8 })
     expect(steps.map(({ entry, operations }) => `${entry} ${[...operations.keys()]}`).sort()).toEqual([
@@ -191,7 +191,7 @@ describe('the depth of a load', () => {
   }
   const labelled = (label: string, summary: RunSummary) => measuredRun({ ...summary, label }, {})
   const headlinesIn = (...runs: Parameters<typeof compareMany>[0]) =>
-    compareMany(runs).table?.rows.filter(({ role }) => role === 'headline') ?? []
+    compareMany(runs).table.rows.filter(({ role }) => role === 'headline')
 
   it('matches the steps of a comparison, so four buckets at depth 4 stand beside one at depth 16', () => {
     const [one, four] = [sweep(1, [4, 16]), sweep(4, [1, 4])]
@@ -222,7 +222,7 @@ describe('the depth of a load', () => {
       [40, 40],
       [160, 160],
     ])
-    expect(compareMany(runs).trend?.text).not.toContain('the loads differ')
+    expect(compareMany(runs).trend.text).not.toContain('the loads differ')
   })
 })
 
@@ -235,11 +235,14 @@ it.each([9, 10] as const)(
     const now = summaryOf(yaml, [{ seconds: 1, result: { stats: [statsOf('read', Array(100).fill(MS))] } }])
     const old = asOfFormat(format, now, ['block_shares'])
     const against = (baseline: RunSummary) =>
-      compareMany([baseline, now].map((one, at) => measuredRun({ ...one, label: `run ${at}` }, {})))
+      compareMany(
+        [baseline, now].map((one, at) => measuredRun({ ...one, label: `run ${at}` }, {})),
+        { failAbove: 0.1 },
+      )
 
-    expect(against(old).trend?.text).toContain('the loads differ')
+    expect(against(old).trend.text).toContain('the loads differ')
     expect(withLoads(old, yaml).outline).toEqual(now.outline)
-    expect(against(withLoads(old, yaml)).trend?.text).not.toContain('the loads differ')
-    expect(judge(against(withLoads(old, yaml)), 0.1)).toEqual({ limit: 0.1, changes: [] })
+    expect(against(withLoads(old, yaml)).trend.text).not.toContain('the loads differ')
+    expect(against(withLoads(old, yaml)).judgement).toEqual({ limit: 0.1, verdict: 'passed', changes: [] })
   },
 )

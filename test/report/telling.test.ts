@@ -26,7 +26,7 @@ it('a comparison gives no change that is within chance', () => {
     ).summary
   const cellAt = (perSecond: number) => {
     const { table } = compareRuns(runAt(1000), runAt(perSecond))
-    return table && shownGrid(table, [0, 1]).rows[0]?.cells[1]
+    return shownGrid(table, [0, 1]).rows[0]?.cells[1]
   }
 
   expect(cellAt(1030)).toMatchObject({ change: '', interval: expect.stringMatching(/^-\d+ to \+\d+ %$/) })

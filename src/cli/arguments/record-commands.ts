@@ -111,7 +111,7 @@ export const report = command({
     failAbove: optional(
       'SHARE',
       share,
-      "exit with code 7 if a rate or p99 is worse than the baseline by more than this, such as 10%. Changes within the run-to-run variation don't count",
+      "exit with code 7 if a rate or p99 is worse than the baseline by more than this, such as 10%. Changes within the run-to-run variation don't count, and a disturbed client gives 9",
     ),
     markdown: toggle('print the comparison as a Markdown table, for a pull request'),
     out: file('HTML file to write (default: ./compare.html for --compare; ./record.html and record.json for --record)'),
@@ -145,6 +145,6 @@ export const report = command({
   notes: [
     'DIR is a result folder; its report.html is regenerated. If DIR contains result folders instead, their runs are listed.',
     'FROM and TO are durations since the first measured stage began, or dates and times, in UTC unless they have an offset. Either may be left out. A window is widened to whole rows. --window writes nothing into DIR.',
-    'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse. With --record, the codes are as for "paceline accept".',
+    'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse; 9 it could not measure, as with a stalled client. With --record, the codes are as for "paceline accept".',
   ],
 })

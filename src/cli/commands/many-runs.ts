@@ -6,12 +6,9 @@ import {
   compareMany,
   comparisonInMarkdown,
   comparisonInTerminal,
-  judge,
   type MeasuredRun,
   measurementsInCsv,
   runListLines,
-  verdictOfJudgement,
-  withJudgement,
   writeComparison,
 } from '../../report/mod.ts'
 import { writeWhole } from '../../results/mod.ts'
@@ -27,19 +24,16 @@ import { readRuns } from './read-runs.ts'
  */
 export async function compareFolders(dirs: readonly string[], options: Options<'report'>): Promise<number> {
   const { runs, unread, untried } = await readRuns(dirs, 2, { onlyTried: true })
-  const comparison = compareMany(runs, { baseline: options.baseline, unread, untried })
-  const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
+  const comparison = compareMany(runs, { baseline: options.baseline, failAbove: options.failAbove, unread, untried })
 
   const file = path.resolve(options.out ?? 'compare.html')
-  await writeComparison(file, comparison, judgement, new Map(runs.map(({ about, dir }) => [about, dir])))
+  await writeComparison(file, comparison, new Map(runs.map(({ about, dir }) => [about, dir])))
   const written = [`comparison: ${printable(file)}`, ...(await writeCsv(runs, options))]
 
-  const exit = (judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit) || exitOfUnread(unread)
-  if (options.json)
-    printJson({ ...withJudgement(comparison, judgement), drawn: undefined, ...(judgement && { judgement }), exit })
-  else if (options.markdown) printLines([comparisonInMarkdown(comparison, judgement)])
-  else printLines([comparisonInTerminal(comparison, judgement, lookOf(process.stdout)), '', ...written])
-  return exit
+  if (options.json) printJson({ ...comparison, drawn: undefined })
+  else if (options.markdown) printLines([comparisonInMarkdown(comparison)])
+  else printLines([comparisonInTerminal(comparison, lookOf(process.stdout)), '', ...written])
+  return comparison.exit
 }
 
 /**
@@ -54,7 +48,7 @@ export async function listFolders(dirs: readonly string[], options: Options<'rep
     last.push(`To compare them: paceline report --compare ${shellWord(options.dir.replace(/(.)\/+$/, '$1'))}`)
   }
 
-  const exit = exitOfUnread(unread)
+  const exit = unread.length > 0 ? VERDICTS.unfinished.exit : 0
   if (options.json) printJson({ runs: listed, warnings: unread, exit })
   else printLines([...runListLines(listed, lookOf(process.stdout)), ...last.flatMap((line) => ['', line])])
   return exit
@@ -66,10 +60,6 @@ async function writeCsv(runs: readonly MeasuredRun[], { csv }: Options<'report'>
 
   await writeWhole(path.resolve(csv), measurementsInCsv(runs))
   return [`measurements: ${printable(path.resolve(csv))}`]
-}
-
-function exitOfUnread(unread: readonly string[]): number {
-  return unread.length > 0 ? VERDICTS.unfinished.exit : 0
 }
 
 function printLines(lines: readonly string[]): void {

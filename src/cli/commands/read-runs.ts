@@ -135,8 +135,9 @@ async function readRun(dir: string): Promise<Folder> {
   // Only the whole plan tells whether private texts differ. The comparison says so if this user can't read it.
   const yaml = await readFile(path.join(dir, PLAN), 'utf8').catch(() => readFile(planFileIn(dir), 'utf8'))
   const totals = await readTotals(dir, summary)
-  const machines = await readMeasuredRows(dir, { summary, decisions, perf: await readPerf(dir, summary) })
-  const run = measuredRun(summary, { folder: path.basename(path.resolve(dir)), totals, machines })
+  const perf = await readPerf(dir, summary)
+  const machines = await readMeasuredRows(dir, { summary, decisions, perf })
+  const run = measuredRun(summary, { folder: path.basename(path.resolve(dir)), totals, machines, perf })
 
   return {
     ...run,

@@ -43,6 +43,7 @@ export function warningsOf(grid: Grid, { groups, steps, settingsOf }: Study, nam
   return [
     ...groups.flatMap(({ name, runs }) => mixedSettings(name, runs.map(settingsOf))),
     ...grid.columns.flatMap((column) => failuresIn(column, names)),
+    ...grid.columns.flatMap((column) => leftOutOf(column, steps, names)),
     ...unmatched(grid, steps, names),
     ...differences([...names.keys()], sweepsAgents),
     ...profileSizes([...names.keys()]),
@@ -102,6 +103,19 @@ function failuresIn({ runs }: Group, names: RunNames): string[] {
     const failure = failureOf(run, names.get(run)?.full ?? '')
     if (failure === null) return []
     return counted.has(run) ? failure : `${failure}, so the figures of its group leave it out`
+  })
+}
+
+/** Names the runs with a disturbed client, for which calm runs of their group stand in. */
+function leftOutOf({ runs }: Group, steps: readonly MatchedStep[], names: RunNames): string[] {
+  const measured = steps.filter(({ newest }) => newest.main.length > 0 && newest.entry === null)
+  const withCalmRun = measured.filter(({ inRuns }) => runs.some((run) => inRuns.get(run)?.interference === null))
+
+  return runs.flatMap((run) => {
+    const disturbed = withCalmRun.filter(({ inRuns }) => inRuns.get(run)?.interference)
+    const why = disturbed[0]?.inRuns.get(run)?.interference
+    const where = listed(disturbed.map(({ name }) => name))
+    return why ? `${names.get(run)?.full}: ${why}, so its group's figures of ${where} leave this run out` : []
   })
 }
 
@@ -231,6 +245,12 @@ export function notesOf({ rows, columns }: Grid, isOfGroups: boolean): string[] 
   const compared = rows.filter(({ cells }) => cells.some((cell) => cell?.difference))
   const cells = compared.flatMap((row) => row.cells).filter((cell) => cell !== null)
   const notes: string[] = []
+
+  if (!isOfGroups && compared.some(({ history }) => history?.scatter)) {
+    notes.push(
+      'Changes are measured from the oldest period of stable performance. If a change has lasted, the newest run shows that of its whole period.',
+    )
+  }
 
   const sources = [
     ...(cells.some(({ source }) => source === 'repeat') ? ['the repeats'] : []),

@@ -1,7 +1,7 @@
 /** Fits levels to the values of a figure over many runs. It proposes steps and drifts, and `differenceOf` decides which are real. Pure. */
 
 import { medianOf, sum } from '../../shared/numbers.ts'
-import { type Decided, differenceOf, exceedsNoise, SAME_WITHIN, sampleInHistory } from './difference.ts'
+import { type Decided, differenceOf, exceedsNoise, SAME_WITHIN, type Sample, sampleInHistory } from './difference.ts'
 import type { Scatter } from './statistics.ts'
 import type { Figure } from './table/matching.ts'
 import type { MeasuredStep } from './table/steps.ts'
@@ -69,8 +69,13 @@ export function levelOf(points: readonly Point[]): Level {
  * `fit`. `tests` and `tries` correct for multiple comparisons, as in `differenceOf`.
  */
 export function compareLevels(figure: Followed, fit: Fit, from: Level, to: Level, tests = 1, tries = 1): Decided {
-  const sampleOf = ({ y, variance }: Level, point?: Point) => sampleInHistory(Math.exp(y), fit, variance, point?.step)
-  return differenceOf(figure, sampleOf(from, from.points[0]), sampleOf(to, to.points.at(-1)), tests, tries)
+  const [base, other] = [sampleOfLevel(fit, from, from.points[0]), sampleOfLevel(fit, to, to.points.at(-1))]
+  return differenceOf(figure, base, other, tests, tries)
+}
+
+/** Returns a level as a sample with the noise of `fit`. `point` only gives its result format. */
+export function sampleOfLevel(fit: Fit, { y, variance }: Level, point?: Point): Sample {
+  return sampleInHistory(Math.exp(y), fit, variance, point?.step)
 }
 
 /**

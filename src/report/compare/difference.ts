@@ -1,6 +1,7 @@
 /** The one place that decides whether a figure is better, worse or the same in one set of runs as in another: for rows, trends and `--fail-above`. Pure. */
 
 import { metricOf } from '../../criteria/mod.ts'
+import { areTooFew } from '../percentiles.ts'
 import {
   type Estimate,
   estimateOf,
@@ -18,8 +19,8 @@ import {
 import { type Figure, measurementIn } from './table/matching.ts'
 import { isSound, type MeasuredRun } from './table/runs.ts'
 import { isMeanOfSlices, LOGGED } from './table/slices.ts'
-import type { MeasuredStep, Measurement } from './table/steps.ts'
-import type { Difference, Finding, JudgedDifference, Source } from './types.ts'
+import { calmest, type MeasuredStep, type Measurement } from './table/steps.ts'
+import type { Difference, Finding, Source } from './types.ts'
 
 /** Figures are the same if the whole interval lies within this share. */
 export const SAME_WITHIN = 0.05
@@ -45,6 +46,10 @@ export interface Sample {
   readonly measurements: readonly Measurement[]
   /** In the run with the oldest result format. */
   readonly step: MeasuredStep | undefined
+  /** The client was disturbed in all its runs. */
+  readonly isDisturbed?: boolean
+  /** It is a percentile, and all its runs together have too few operations for that. */
+  readonly hasFewOps?: boolean
 }
 
 export interface Decided extends Difference {
@@ -60,19 +65,28 @@ export function countedRuns(runs: readonly MeasuredRun[]): readonly MeasuredRun[
 }
 
 /**
- * Returns the geometric mean of a figure over these runs, with an estimate of its error. Failed and stopped runs are left out, unless there
- * are no others. Null if none of the remaining runs has the figure.
+ * Returns the geometric mean of a figure over these runs, with an estimate of its error. Failed and stopped runs are left out unless there
+ * are no others, and so are runs with a disturbed client. Null if none of the remaining runs has the figure.
  */
-export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | null {
-  const runs = countedRuns(all)
-  const measurements = runs.flatMap((run) => measurementIn(run, figure) ?? [])
-  const [step] = runs
-    .flatMap((run) => figure.step.inRuns.get(run) ?? [])
-    .sort((a, b) => a.counting.generation - b.counting.generation)
-  if (step === undefined || measurements.length === 0) return null
+export function sampleOf(figure: Figure, runs: readonly MeasuredRun[]): Sample | null {
+  const having = countedRuns(runs).flatMap((run) => {
+    const [step, measurement] = [figure.step.inRuns.get(run), measurementIn(run, figure)]
+    return step && measurement ? { step, measurement, interference: step.interference } : []
+  })
+  const counted = calmest(having)
+  const [step] = counted.map((one) => one.step).sort((a, b) => a.counting.generation - b.counting.generation)
+  if (step === undefined) return null
 
+  const measurements = counted.map(({ measurement }) => measurement)
   const value = typicalOf(measurements.map((one) => one.value))
-  return { value, estimate: value > 0 ? bestEstimate(value, measurements) : null, measurements, step }
+  return {
+    value,
+    estimate: value > 0 ? bestEstimate(value, measurements) : null,
+    measurements,
+    step,
+    isDisturbed: step.interference !== null,
+    hasFewOps: areTooFew(figure.metric, measurements),
+  }
 }
 
 /**
@@ -139,7 +153,7 @@ function ratioOfUnlike(base: Sample, other: Sample): Sourced | null {
   return { ...ratio, source: strong.source }
 }
 
-/** Tells whether the metric is a rate, and `ratio` is a half or less. That is worse, however short or unsteady the runs are. */
+/** Tells whether the metric is a rate, and `ratio` is a half or less. No such loss passes `--fail-above`. */
 export function isHalvedRate(metric: string, ratio: number): boolean {
   return metricOf(metric)?.isRate === true && ratio <= 0.5 + 1e-9
 }
@@ -165,8 +179,8 @@ export function differenceOf(
   const alarmChance = ALARM_CHANCES[estimate?.source ?? 'seconds']
   const interval = intervalAt(CHANCE)
 
-  const isObvious = isBeyondDoubt(metric, ratio, interval)
-  let answer = isObvious ? directionOf(metric, ratio) : findingIn(metric, interval)
+  const isObvious = isObviousChange(metric, ratio, interval)
+  let answer = isObvious && interval === null ? directionOf(metric, ratio) : findingIn(metric, interval)
   if (base.value === 0 && other.value === 0) answer = 'same'
   // The formats may hide a change, or explain it.
   if (mayBeOfFormat) answer = 'unknown'
@@ -191,39 +205,13 @@ function countDifferently(a: MeasuredStep | undefined, b: MeasuredStep | undefin
 }
 
 /** Tells whether a relative change, up or down, is larger than the `noise` of a decision. A `change` of null rose from 0, and always is. */
-export function exceedsNoise(change: number | null, noise: number | null | undefined): boolean {
+export function exceedsNoise(change: number | null, noise: number | null): boolean {
   return change === null || Math.abs(change) > (noise ?? 0)
 }
 
-/**
- * Returns what a difference means for `--fail-above`: null unless it is worse by more than the share `limit`. Otherwise it says whether the
- * loss is real (`worse`), within the `noise`, or `unknown`. Runs that counted in different ways are always `unknown`.
- */
-export function alarmOf(metric: string, judged: JudgedDifference, limit: number): 'worse' | 'noise' | 'unknown' | null {
-  const { change, noise, mayBeOfFormat, verdict } = judged
-  if (mayBeOfFormat) return 'unknown'
-
-  const sign = metricOf(metric)?.better === 'lower' ? 1 : -1
-  if (change === null ? verdict !== 'worse' : sign * change <= limit) return null
-
-  if (change === null || isHalvedRate(metric, 1 + change)) return 'worse'
-  if (noise !== undefined) return exceedsNoise(change, noise) ? 'worse' : 'noise'
-  // A longer stage gives no estimate for metrics that aren't logged, so the limit alone decides.
-  return LOGGED[metric] === undefined ? 'worse' : 'unknown'
-}
-
-/**
- * Turns the result of `differenceOf` into the `verdict` of `--json`: better, worse or same. That field has no word for "can't tell", so
- * such a change becomes "same" if it is within 5 % or within the noise, and otherwise better or worse by its direction.
- */
-export function verdictOf(
-  metric: string,
-  { answer, change, noise }: Pick<Decided, 'answer' | 'change' | 'noise'>,
-): JudgedDifference['verdict'] {
-  if (answer !== 'unknown') return answer
-
-  const differs = exceedsNoise(change, Math.max(SAME_WITHIN, noise ?? 0))
-  return differs ? directionOf(metric, 1 + (change ?? 1)) : 'same'
+/** Tells whether an interval of relative changes includes 0, so that the change may be chance. False if there is no interval. */
+export function includesZero(interval: Interval | null): boolean {
+  return interval !== null && interval.low <= 0 && interval.high >= 0
 }
 
 /** Tells whether the answer is "better" or "worse", as opposed to the same or unknown. */
@@ -231,7 +219,7 @@ export function isChange(answer: Finding | undefined): answer is 'better' | 'wor
   return answer === 'better' || answer === 'worse'
 }
 
-function isBeyondDoubt(metric: string, ratio: number, interval: Interval | null): boolean {
+function isObviousChange(metric: string, ratio: number, interval: Interval | null): boolean {
   const smaller = Math.min(ratio, 1 / ratio)
   if (smaller === 0 || isHalvedRate(metric, smaller)) return true
 

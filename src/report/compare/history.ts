@@ -1,8 +1,8 @@
 /** One figure over five or more runs of one test: its lasting changes, its noise, and what `--fail-above` compares. Pure. */
 
 import { sum } from '../../shared/numbers.ts'
-import { compareLevels, type Followed, fitOf, type Level, levelOf, triesIn } from './changes.ts'
-import { countedRuns, type Decided, exceedsNoise } from './difference.ts'
+import { compareLevels, type Followed, fitOf, type Level, levelOf, sampleOfLevel, triesIn } from './changes.ts'
+import { countedRuns, type Decided, exceedsNoise, isHalvedRate, type Sample } from './difference.ts'
 import type { Scatter } from './statistics.ts'
 import { type Figure, measurementIn } from './table/matching.ts'
 import type { MeasuredRun } from './table/runs.ts'
@@ -22,10 +22,14 @@ export interface History {
   readonly noise: number
   /** Null if a value is 0: the noise then isn't a share of each value. */
   readonly scatter: Scatter | null
-  /** The newest run against the oldest level. */
-  readonly run: Decided
-  /** The newest level against the oldest. Null if there is only one. */
-  readonly level: Decided | null
+  /** The oldest level. */
+  readonly baseline: Sample
+  /** The change that the table shows for the newest run: that of its level, if it belongs to a later one than the baseline, or else its own. */
+  readonly newest: Decided
+  /** The other of those two, and half the rate of the oldest run, even if that run was an outlier. They can fail `--fail-above` too. */
+  readonly others: readonly Decided[]
+  /** The change of the newest level, if the newest run is surely better again. */
+  readonly recoveredFrom: Decided | null
   /** The newest run is surely better than the level before it. */
   readonly hasRecovered: boolean
 }
@@ -36,11 +40,13 @@ export function valuesIn(figure: Figure, runs: readonly MeasuredRun[]): (number 
 }
 
 /**
- * Finds the lasting changes and the noise of a figure over runs in order of time. Failed runs are left out, except for the newest. Null if
- * fewer than five values (RUNS_MIN) remain. `tests`: how many figures are examined; with more, a change needs more evidence to be sure.
+ * Finds the lasting changes and the noise of a figure over runs in order of time. Failed and disturbed runs are left out, except for the
+ * newest. Null if fewer than five values (RUNS_MIN) remain. `tests`: how many figures are examined; with more, a change needs more
+ * evidence to be sure.
  */
 export function historyOf(figure: Figure, runs: readonly MeasuredRun[], tests = 1): History | null {
-  const counted = new Set([...countedRuns(runs), runs.findLast((run) => figure.step.inRuns.has(run))])
+  const calm = countedRuns(runs).filter((run) => figure.step.inRuns.get(run)?.interference === null)
+  const counted = new Set([...calm, runs.findLast((run) => figure.step.inRuns.has(run))])
   const values = valuesIn(figure, runs).map((value, at) => (counted.has(runs[at]) ? value : null))
   const steps = runs.map((run) => figure.step.inRuns.get(run))
 
@@ -86,13 +92,25 @@ export function historyOfValues(
   const isSure = found.some((one) => one.isSure)
   const scatter = hasLevels ? all : earlier
   const latest = compareLevels(figure, earlier, earlier.newest, newest)
+  const hasRecovered = latest.isSure && latest.answer === 'better'
+
+  const run = compareLevels(figure, earlier, earlier.oldest, newest, tests, GATE_TRIES)
+  const level = hasLevels ? compareLevels(figure, all, all.oldest, all.newest, tests, GATE_TRIES) : null
+  const ends = compareLevels(figure, earlier, levelOf(points.slice(0, 1)), newest, tests)
+  const lasting = level === null || hasRecovered ? [] : [level]
+  const halved = isHalvedRate(figure.metric, 1 + (ends.change ?? 0)) ? [ends] : []
+  const differences = [...(isOutlier ? [run, ...lasting] : [...lasting, run]), ...halved]
+  const shown = differences.find(({ answer }) => answer === 'worse') ?? differences[0] ?? run
+
   return {
     changes: found.filter((one) => one.isSure === isSure).map(({ change }) => change),
     isSure,
     noise: Math.expm1(2 * Math.SQRT2 * scatter.deviation),
     scatter: shift === 0 ? scatter : null,
-    run: compareLevels(figure, earlier, earlier.oldest, newest, 1, GATE_TRIES),
-    level: hasLevels ? compareLevels(figure, all, all.oldest, all.newest, 1, GATE_TRIES) : null,
-    hasRecovered: latest.isSure && latest.answer === 'better',
+    baseline: sampleOfLevel(scatter, scatter.oldest, scatter.oldest.points[0]),
+    newest: shown,
+    others: differences.filter((one) => one !== shown),
+    recoveredFrom: hasRecovered ? level : null,
+    hasRecovered,
   }
 }

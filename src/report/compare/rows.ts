@@ -4,7 +4,7 @@ import { LISTING_METRICS, metricOf } from '../../criteria/mod.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import { CHANCE, differenceOf, type Sample, sampleInHistory, sampleOf } from './difference.ts'
 import { type Group, stateOf } from './groups.ts'
-import { historyOf } from './history.ts'
+import { type History, historyOf } from './history.ts'
 import { intervalOf } from './statistics.ts'
 import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
 import type { MeasuredRun } from './table/runs.ts'
@@ -16,9 +16,11 @@ interface ChosenFigure extends Figure {
 }
 
 export interface GridRow extends ChosenFigure {
-  /** One for each column. */
+  /** One for each column. Null also for a percentile with too few operations, so that no sentence quotes it. */
   readonly samples: readonly (Sample | null)[]
   readonly cells: TableRow['cells']
+  /** Null unless `--fail-above` judges five or more runs of one test. */
+  readonly history: History | null
 }
 
 export interface Grid {
@@ -29,10 +31,9 @@ export interface Grid {
   readonly tests: number
 }
 
-/** Released in `--json`. */
 const NAMES: Readonly<Record<string, string>> = { ops: 'IOPS', throughput: 'Throughput', errors: 'Errors' }
 /** The rates of a mix as a whole. */
-export const TOTALS = ['ops', 'throughput']
+const TOTALS = ['ops', 'throughput']
 /** Mean sizes that differ by a smaller factor are one size. */
 const SAME_SIZE = 1.002
 const OTHER_SIZE = 1.1
@@ -53,47 +54,24 @@ export function isTelling({ role }: Pick<TableRow, 'role'>): boolean {
 }
 
 /**
- * Builds the table of a comparison: a row for each figure, with its value in each column and its difference from the first column. A failed
- * column is never called better or the same. `history`: all runs if they are one group, else empty. If it has five or more, the intervals
- * come from the noise among them.
+ * Builds the table of a comparison: a row for each figure, with its value in each column and its difference from the first column.
+ * `history`: the runs of one test over time, if there are such. `isOfRuns`: they are the columns, so from five runs on, the intervals come
+ * from the noise among them, and the baseline is their oldest level.
  */
 export function gridOf(
   steps: readonly MatchedStep[],
   columns: readonly Group[],
   history: readonly MeasuredRun[],
+  isOfRuns: boolean,
 ): Grid {
   const figures = steps.flatMap(figuresOf)
   const pairs = (columns.length * (columns.length - 1)) / 2
-  const tests = Math.max(1, pairs * figures.filter(isTelling).length)
-  const states = columns.map(stateOf)
+  const telling = Math.max(1, figures.filter(isTelling).length)
+  const tests = Math.max(1, pairs * telling)
 
-  const rows = figures.map((figure) => {
-    const scatter = historyOf(figure, history)?.scatter
-    const samples = columns.map(({ runs }) => {
-      const sample = sampleOf(figure, runs)
-      return scatter && sample && sample.value > 0 ? sampleInHistory(sample.value, scatter, 1, sample.step) : sample
-    })
-    const [base = null] = samples
-
-    const cells = samples.map((sample, at) => {
-      if (sample === null) return null
-      if (at === 0 || base === null || !isMeasured(figure)) return cellOf(sample, null)
-
-      // Storage that loses data or refuses requests is often fast.
-      const { change, interval, source, answer, isSure } = differenceOf(figure, base, sample, tests)
-      if (states[at] === 'failed' && answer !== 'worse')
-        return cellOf(sample, { change, interval, source, answer: 'unknown', isSure: false })
-      return cellOf(sample, { change, interval, source, answer, isSure })
-    })
-
-    // In a loop under one label, each run has its own rows, and one run's doubts don't concern the others.
-    const marked = cells.map((cell, at): TableCell | null => {
-      const column = columns[at]
-      if (cell === null || column === undefined || states[at] !== 'doubtful') return cell
-      const runs = column.runs.filter((run) => figure.step.inRuns.has(run))
-      return stateOf({ ...column, runs }) === 'passed' ? { ...cell, hasPassed: true } : cell
-    })
-    return { ...figure, samples, cells: marked }
+  const rows = figures.map((figure): GridRow => {
+    const own = historyOf(figure, history, telling)
+    return { ...figure, ...cellsOf(figure, columns, isOfRuns ? own : null, tests), history: own }
   })
 
   // Later runs often find their objects prepared.
@@ -101,8 +79,58 @@ export function gridOf(
   return { columns, rows: shown, tests }
 }
 
-function cellOf({ value, estimate }: Sample, difference: Difference | null): TableCell {
-  return { value, interval: estimate && intervalOf(estimate, CHANCE), source: estimate?.source ?? null, difference }
+function cellsOf(
+  figure: ChosenFigure,
+  columns: readonly Group[],
+  history: History | null,
+  tests: number,
+): Pick<GridRow, 'samples' | 'cells'> {
+  const scatter = history?.scatter
+  const all = columns.map(({ runs }) => {
+    const sample = sampleOf(figure, runs)
+    if (!scatter || !sample || sample.value <= 0) return sample
+    return { ...sample, ...sampleInHistory(sample.value, scatter, 1, sample.step) }
+  })
+  const samples = all.map((sample) => (sample?.hasFewOps ? null : sample))
+  const newest = all.findLastIndex((sample) => sample !== null)
+
+  const differenceAt = (at: number): Difference | null => {
+    const [base, other] = [samples[0], samples[at]]
+    if (at === 0 || !base || !other || !isMeasured(figure)) return null
+    if (!scatter) return differenceOf(figure, base, other, tests)
+    return at === newest ? history.newest : differenceOf(figure, history.baseline, other, tests)
+  }
+
+  const cells = columns.map((column, at) => {
+    const sample = all[at]
+    return sample ? cellOf(figure, column, sample, differenceAt(at)) : null
+  })
+  return { samples, cells }
+}
+
+function cellOf({ step }: Figure, column: Group, sample: Sample, decided: Difference | null): TableCell {
+  const { value, estimate, hasFewOps } = sample
+  const state = stateOf(column)
+  // Storage that loses data or refuses requests is often fast, so a failed column is never better or the same.
+  const isBelieved = state !== 'failed' || decided?.answer === 'worse'
+  // In a loop under one label, each run has its own rows, and one run's doubts don't concern the others.
+  const runs = column.runs.filter((run) => step.inRuns.has(run))
+  const hasPassed = state === 'doubtful' && stateOf({ ...column, runs }) === 'passed'
+
+  return {
+    value,
+    interval: estimate && intervalOf(estimate, CHANCE),
+    source: estimate?.source ?? null,
+    difference: decided && {
+      change: decided.change,
+      interval: decided.interval,
+      source: decided.source,
+      answer: isBelieved ? decided.answer : 'unknown',
+      isSure: isBelieved && decided.isSure,
+    },
+    ...(hasFewOps && { hasFewOps }),
+    ...(hasPassed && { hasPassed }),
+  }
 }
 
 /** Converts a row of the grid into the plain data that `--json` and the views get. */
@@ -137,7 +165,7 @@ export function isJudged(figure: Figure, runs: readonly MeasuredRun[]): boolean 
  * Tells whether the figure is a rate that the load itself sets, so that it says nothing about the storage: a fixed rate that all runs
  * reached, or the rate of one operation in a mix, which follows from the weights. Always false unless the stage is also judged by its p99.
  */
-export function isImposed({ step, op, metric }: Figure, runs: readonly MeasuredRun[]): boolean {
+function isImposed({ step, op, metric }: Figure, runs: readonly MeasuredRun[]): boolean {
   const { isRate, ofOp } = metricOf(metric) ?? {}
   const having = runs.filter((run) => step.inRuns.has(run))
   if (!isRate || ofOp === undefined || !step.newest.main.includes('p99')) return false

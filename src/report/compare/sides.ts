@@ -10,6 +10,8 @@ export interface Sides {
   readonly other: Group
   /** If the sides are the oldest and the newest run of one test: all its runs. Else none. */
   readonly history: readonly MeasuredRun[]
+  /** All runs are one test repeated over time, and not alternatives to rank. */
+  readonly isOverTime: boolean
   /** For people: which runs are compared with which. */
   readonly words: string
 }
@@ -18,7 +20,7 @@ export interface Sides {
  * Tells whether the runs are one test repeated over time, and not alternatives to rank. One group always is. Several groups are if they
  * have no labels, differ only in host settings such as the kernel, and these change before at most half of the runs.
  */
-export function isOverTime(groups: readonly Group[], runs: readonly MeasuredRun[]): boolean {
+function isOverTime(groups: readonly Group[], runs: readonly MeasuredRun[]): boolean {
   if (groups.length === 1) return true
   if (groups.some(({ label }) => label !== null)) return false
   if (!differingSettings(groups.map(({ settings }) => settings)).every(({ key }) => isOfHosts(key))) return false
@@ -41,8 +43,10 @@ export function sidesOf(groups: readonly Group[], runs: readonly MeasuredRun[], 
   if (base === undefined || other === undefined) throw new Error('A comparison needs a run')
 
   const isByGroup = groups.length > 1 && (isChosen || groups.some(({ label }) => label !== null))
-  if (isByGroup && other !== base) return { base, other, history: [], words: `"${other.name}" against "${base.name}"` }
-  if (!isByGroup && isOverTime(groups, runs)) return endsOf(other, runs, runs, 'the newest run')
+  if (isByGroup && other !== base)
+    return { base, other, history: [], isOverTime: false, words: `"${other.name}" against "${base.name}"` }
+  if (!isByGroup && isOverTime(groups, runs))
+    return { ...endsOf(other, runs, runs, 'the newest run'), isOverTime: true }
   if (other !== base) return endsOf(other, runs, [], 'the newest run')
 
   return endsOf(other, base.runs, base.runs, `the newest run of "${base.name}"`)
@@ -53,6 +57,7 @@ function endsOf(group: Group, runs: readonly MeasuredRun[], history: Sides['hist
     base: { ...group, name: 'the oldest', runs: runs.slice(0, 1) },
     other: { ...group, name, runs: runs.slice(-1) },
     history,
+    isOverTime: false,
     words: history.length < RUNS_MIN ? `${name} against the oldest` : `${name} and its level against the oldest level`,
   }
 }

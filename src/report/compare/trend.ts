@@ -4,7 +4,7 @@ import { isCurve, readingIn } from '../../criteria/mod.ts'
 import { stepsText } from '../headlines.ts'
 import type { Tone } from '../shown.ts'
 import { differenceOf, directionOf, isChange, sampleOf } from './difference.ts'
-import { historyOf, historyOfValues, valuesIn } from './history.ts'
+import { historyOfValues, valuesIn } from './history.ts'
 import { type Grid, type GridRow, isTelling } from './rows.ts'
 import { unitOf } from './sentence/words.ts'
 import { isSound, type MeasuredRun } from './table/runs.ts'
@@ -21,10 +21,10 @@ export interface FollowedRow {
 
 /**
  * Follows the figure of each measured row over the runs, and returns its values, noise and lasting changes. Rows that only repeat another
- * row, or that fewer than two runs have, are left out.
+ * row, that fewer than two runs have, or with too few operations in some run are left out. `runs`: those of the rows' histories.
  */
 export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]): FollowedRow[] {
-  const telling = rows.filter(isTelling)
+  const telling = rows.filter((row) => isTelling(row) && !row.cells.some((cell) => cell?.hasFewOps))
 
   return telling.flatMap((row) => {
     const values = valuesIn(row, runs)
@@ -47,9 +47,8 @@ export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]
     const believed = (changes: readonly Change[]): Change[] =>
       changes.filter((one) => endsSound || toneOf(metric, one) !== 'good')
 
-    const history = historyOf(row, runs, telling.length)
-    if (history !== null) {
-      const { noise, changes, isSure, hasRecovered } = history
+    if (row.history !== null) {
+      const { noise, changes, isSure, hasRecovered } = row.history
       return {
         row,
         series: { ...about, noise, changes: believed(changes) },

@@ -1,8 +1,7 @@
 /** What a comparison has decided, as `--json` prints it. The views only lay it out. Data only. */
 
 import type { Load, Unit, Verdict } from '../../criteria/mod.ts'
-import type { Chart, ComparedCharts, Tone } from '../shown.ts'
-import type { Curve } from './released-curves.ts'
+import type { ComparedCharts, Tone } from '../shown.ts'
 import type { Interval } from './statistics.ts'
 import type { DifferingSetting } from './table/settings.ts'
 
@@ -36,8 +35,10 @@ export interface TableCell {
   /** The 95 % interval of the value, and its source. */
   readonly interval: Interval | null
   readonly source: Source | null
-  /** From the baseline. Null for the baseline, if that lacks the figure, and in stages that only set up. */
+  /** From the baseline. Null for the baseline, if that lacks the figure, if either has `hasFewOps`, and in stages that only set up. */
   readonly difference: Difference | null
+  /** It is a percentile with too few operations, so the views for people don't show it. */
+  readonly hasFewOps?: true
   /** Its column is doubtful, but all runs that have this row passed. */
   readonly hasPassed?: true
 }
@@ -45,10 +46,10 @@ export interface TableCell {
 export interface TableRow {
   /** Its phase, with the values that make its rows: "get-4KiB-8". */
   readonly stage: string
-  /** The same for people. Missing in comparisons that were saved by older releases, as is `load`. */
-  readonly title?: string
+  /** The same for people. */
+  readonly title: string
   /** The parts that its runs have in common. */
-  readonly load?: Load
+  readonly load: Load
   readonly op: string
   readonly metric: string
   readonly name: string
@@ -62,8 +63,6 @@ export interface TableRow {
 export interface ComparedTable {
   /** If all runs are one group, they are the columns. */
   readonly of: 'groups' | 'runs'
-  /** The runs are one test over time, so their trend means something. */
-  readonly isOverTime: boolean
   /** The baseline first. */
   readonly columns: readonly TableColumn[]
   readonly rows: readonly TableRow[]
@@ -73,12 +72,8 @@ export interface ComparedTable {
   readonly best: number | null
   /** Index of the row that the first sentence begins with. */
   readonly leadingRow: number | null
-  /** What `--fail-above` judges: "new against old". */
-  readonly judged: string
   /** What the intervals can't see, and what to run. */
   readonly notes: readonly string[]
-  /** The usual view of each sweep, and the percentiles of each load. */
-  readonly charts: readonly Chart[]
 }
 
 export interface ComparedRun {
@@ -95,91 +90,64 @@ export interface ComparedRun {
   readonly startedAt: number | null
 }
 
-export interface ComparedRow {
-  readonly stage: string
-  readonly op: string
-  readonly measure: string
-  readonly base: number
-  readonly other: number
-  /** `other` divided by `base`; null if `base` is 0. */
-  readonly ratio: number | null
-}
-
 export interface Comparison {
-  readonly base: ComparedRun
-  readonly other: ComparedRun
-  /** All runs, from `base` to `other`. */
+  /** In order of time. */
   readonly runs: readonly ComparedRun[]
-  readonly rows: readonly ComparedRow[]
-  readonly stages: readonly ComparedStage[]
-  /** For each mix, the rate of all its operations together. */
-  readonly totals?: readonly ComparedStage[]
-  /** Load curves that the first and the last run have in common. */
-  readonly curves: readonly ComparedCurve[]
-  /** What changed in the plan from the first run to the last. */
-  readonly changes: readonly string[]
+  /** The groups side by side. */
+  readonly table: ComparedTable
+  /** The first sentence, and what changed over time. */
+  readonly trend: Trend
   /** Why the runs may not be directly comparable. */
   readonly warnings: readonly string[]
-  /** Sentences: what the first run measured and the last run didn't, so that it can't be judged. */
-  readonly unjudged: readonly string[]
-  /** The first sentence, and what changed over time. Missing in comparisons that were saved by older releases. */
-  readonly trend?: Trend
-  /** The groups side by side. Missing in comparisons that were saved by older releases. */
-  readonly table?: ComparedTable
+  /** Only with `--fail-above`. */
+  readonly judgement?: Judgement
+  /** The exit code of the command. */
+  readonly exit: number
   /** Only if a run has read servers. */
   readonly machines?: readonly ComparedMachines[]
   /** Only for the page: `--json` leaves it out. */
-  readonly drawn?: ComparedCharts
+  readonly drawn: ComparedCharts
 }
 
 /** What the machines did for one load. Each list has an item for each column of the table. */
-export interface ComparedMachines extends Required<Pick<TableRow, 'stage' | 'title'>> {
+export interface ComparedMachines extends Pick<TableRow, 'stage' | 'title'> {
   /** By the figure's title in CSV files: the median of the column's runs. Null if none of them has it. */
   readonly figures: Readonly<Record<string, readonly (number | null)[]>>
   /** The servers that weren't read for all of the time. */
   readonly missing: readonly (readonly string[])[]
 }
 
-export interface ComparedCurve {
-  readonly name: string
-  readonly setting: string
-  readonly base: Curve
-  readonly other: Curve
+/** `unmeasured`: these runs can't show whether the storage got worse. `failed`: something couldn't be compared at all. */
+export type GateVerdict = 'passed' | 'doubtful' | 'unmeasured' | 'failed' | 'not_met'
+
+export interface Judgement {
+  /** Changes up to this share are accepted: 0.1 for 10 %. */
+  readonly limit: number
+  readonly verdict: GateVerdict
+  /** The rows that are worse by more than the limit, or may be so. The gravest comes first. */
+  readonly changes: readonly JudgedChange[]
+  /** Sentences: what couldn't be judged. Missing if everything was. */
+  readonly unjudged?: readonly string[]
 }
 
-/** One operation of a stage, in all runs. */
-export interface ComparedStage {
-  readonly stage: string
-  /** `all` for metrics of the stage as a whole. */
-  readonly op: string
-  /** False for stages that prepare the storage or clean it up, and for rounds before runs. */
-  readonly isMeasured: boolean
-  readonly measures: readonly ComparedMeasure[]
-}
+/**
+ * - `worse`: by more than the limit, and by more than equal runs vary.
+ * - `disturbed`: the client was disturbed in the worse run, or in all runs of the baseline.
+ * - `unsteady`: a rate has halved, but its interval includes 0.
+ * - `few_operations`: a percentile is worse, but has too few operations.
+ * - `noise`: equal runs vary as much.
+ * - `unknown`: the runs are too short to tell, or their formats count differently.
+ */
+export type ChangeVerdict = 'worse' | 'disturbed' | 'unsteady' | 'few_operations' | 'noise' | 'unknown'
 
-export interface ComparedMeasure extends JudgedDifference {
-  /** `IOPS`, `Throughput`, `p50`, `p99`, `Errors`, or the title of another metric. */
-  readonly name: string
-  readonly metric: string
-  readonly unit: Unit
-  /** Whether this kind of stage is judged by it. */
-  readonly isJudged: boolean
-  /** Null for runs without it. */
-  readonly values: readonly (number | null)[]
-  readonly answer?: Finding
-  /** From five runs on: the newest level against the oldest, if they differ. `hasRecovered`: the newest run is surely better again. */
-  readonly level?: JudgedDifference & { readonly hasRecovered: boolean }
-}
-
-export interface JudgedDifference {
-  /** Between the runs that `--fail-above` judges, -0.15 for 15 % less; null if it can't be calculated. */
-  readonly change: number | null
+export interface JudgedChange extends Pick<TableRow, 'stage' | 'op' | 'name'>, Pick<Difference, 'change' | 'interval'> {
+  readonly verdict: ChangeVerdict
   /** The share by which equal runs may differ, 0.04 for 4 %. Missing if it isn't known. */
   readonly noise?: number
   /** The runs counted in different ways, which may explain or hide any change. */
   readonly mayBeOfFormat?: true
-  /** It can't say "can't tell", which `answer` can. */
-  readonly verdict: 'better' | 'worse' | 'same'
+  /** Only if `disturbed`: "agent-1 was stalled for 9 s". */
+  readonly interference?: string
 }
 
 export interface Trend {
@@ -189,6 +157,7 @@ export interface Trend {
   readonly caveat?: string
   /** Missing if nothing changed. */
   readonly tone?: Tone | undefined
+  /** Empty unless the runs are one test over time. */
   readonly series: readonly Series[]
 }
 

@@ -67,16 +67,16 @@ function runLine({ text, report }: ShownComparison['runs'][number]): Child {
   return report === undefined ? text : h('a', { href: report }, text)
 }
 
-function headOf({ sentence, verdict, judged, runs }: ShownComparison): HTMLElement {
+function headOf({ title, sentence, verdict, judged }: ShownComparison): HTMLElement {
   const badge =
     verdict && h('span', { class: `badge ${verdict.tone}`, id: 'verdict' }, `${verdict.mark} ${verdict.text}`)
 
   return h(
     'header',
     {},
-    sentence && h('p', { class: `sentence ${sentence.tone ?? ''}` }, sentence.text),
-    h('div', { class: 'title' }, h('h1', {}, `Comparison of ${plural(runs.length, 'run')}`), badge),
-    judged.map(({ title, items }) => h('div', { class: 'judged' }, h('p', {}, title), list('notes', items))),
+    h('p', { class: `sentence ${sentence.tone ?? ''}` }, sentence.text),
+    h('div', { class: 'title' }, h('h1', {}, title), badge),
+    judged.map((one) => h('div', { class: 'judged' }, h('p', {}, one.title), list('notes', one.items))),
   )
 }
 

@@ -8,7 +8,6 @@ import { StepWatch } from '../../../src/agent/step-watch.ts'
 import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
 import { renderTable } from '../../../src/cli/mod.ts'
 import { type Plan, PlanError, parsePlan } from '../../../src/plan/mod.ts'
-import { curvesOf } from '../../../src/report/compare/released-curves.ts'
 import { reportOf } from '../../../src/report/mod.ts'
 import { type RunSummary, readResults, stepLoadOf } from '../../../src/results/mod.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
@@ -220,6 +219,6 @@ describe('the results of all rounds', () => {
     const report = reportOf(await readResults(dir), { madeBy: '0.0.0' })
     expect(report.stages.filter(({ name }) => name.startsWith('read-round-'))).toHaveLength(4)
     expect(summary.answers.flatMap(({ expectations }) => expectations)).toHaveLength(2)
-    expect(curvesOf(summary)).toEqual([])
+    expect(report.sweeps).toEqual([])
   })
 })

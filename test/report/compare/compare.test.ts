@@ -20,13 +20,14 @@ function summaryOf(seconds: number, ...names: readonly string[]) {
 
 it('compares two runs, and says what keeps them from being comparable', () => {
   const comparison = compareRuns(summaryOf(2, 'read', 'mixed'), summaryOf(4, 'read', 'other'))
-  const rows = comparison.rows.filter(({ measure }) => measure === 'ops/s')
-  expect(rows).toEqual([{ stage: 'read', op: 'get', measure: 'ops/s', base: 500, other: 250, ratio: 0.5 }])
-  expect(comparison.rows.find(({ measure }) => measure === 'errors')?.ratio).toBeNull()
+  expect(comparison.table.rows[0]).toMatchObject({
+    ...{ stage: 'read', op: 'get', metric: 'ops' },
+    cells: [{ value: 500 }, { value: 250, difference: { change: -0.5 } }],
+  })
   expect(comparison.warnings.join('\n')).toMatch(
     /mixed is only in A \(made-up plan 1\)\n.*other is only in B \(made-up plan 1\)/,
   )
-  const text = comparisonInTerminal(comparison, null)
+  const text = comparisonInTerminal(comparison)
   expect(text).toMatch(/^ +read +get +IOPS +500.* 250.* -50 % +worse$/m)
   // Rows of zeros are omitted.
   expect(text).not.toContain('Errors')
@@ -39,15 +40,20 @@ it('shows the trend of several runs, and what changed in the plan', () => {
     'stages: [{ name: new }, { name: read, duration: 9s }]\nconcurrency: 4',
   ] as const
   const comparison = compareRuns(a, c, { between: [b], plans })
-  expect(comparison.changes).toEqual(['stages[read].duration: 5s → 9s', 'stages[new].name: not set → new'])
-  const [iops] = comparison.stages[0]?.measures ?? []
-  expect(iops).toMatchObject({ name: 'IOPS', unit: 'ops/s', values: [500, 250, 1000], change: 1, verdict: 'better' })
-  expect(comparisonInTerminal(comparison, null)).toContain('stages[read].duration: 5s | 9s')
+  expect(comparison.table.settings).toEqual([
+    { key: 'stages[read].duration', values: ['5s', '9s'] },
+    { key: 'stages[new].name', values: ['not set', 'new'] },
+  ])
+  expect(comparison.table.rows[0]).toMatchObject({ name: 'IOPS', unit: 'ops/s' })
+  expect(comparison.table.rows[0]?.cells[1]?.value).toBe(1000)
+  expect(comparisonInTerminal(comparison)).toContain('stages[read].duration: 5s | 9s')
 })
 
 it('compares stages with the same name in their order', () => {
-  const { rows, warnings } = compareRuns(summaryOf(2, 'execute', 'execute'), summaryOf(4, 'execute', 'execute'))
-  const rates = rows.filter(({ measure }) => measure === 'ops/s').map(({ stage, base, other }) => [stage, base, other])
+  const { table, warnings } = compareRuns(summaryOf(2, 'execute', 'execute'), summaryOf(4, 'execute', 'execute'))
+  const rates = table.rows
+    .filter(({ metric }) => metric === 'ops')
+    .map(({ stage, cells }) => [stage, ...cells.map((cell) => cell?.value)])
   expect(rates).toEqual([
     ['execute', 500, 250],
     ['execute (2)', 250, 125],
@@ -80,6 +86,6 @@ it('names the steps of two settings as the run does', () => {
     'op: read',
   )
   const summary = summaryOfPlan(plan, [gets(10), gets(10), gets(10), gets(10)])
-  const names = compareRuns(summary, summary).stages.map(({ stage }) => stage)
+  const names = [...new Set(compareRuns(summary, summary).table.rows.map(({ stage }) => stage))]
   expect(names).toEqual(summary.stages.map(({ name }) => name))
 })

@@ -1,10 +1,11 @@
 /** Generated runs whose true rates are known. Each is a made-up summary with other figures, which is much faster than making it anew. */
 
-import type { Reading, RunSummary } from '../../../src/criteria/mod.ts'
+import { causeOf, type Reading, type RunSummary } from '../../../src/criteria/mod.ts'
 import { comparedKeysOf } from '../../../src/plan/compared/keys.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type MeasuredRun, measuredRun } from '../../../src/report/mod.ts'
 import { stageTotalOf } from '../../../src/results/tables/total-log.ts'
+import { sum } from '../../../src/shared/numbers.ts'
 import { EMPTY_SAMPLE, type Row } from '../../../src/work/results/rows.ts'
 import { gets, planOf, summaryOf } from '../../results/runs.ts'
 import type { Prng } from '../../sim/prng.ts'
@@ -33,6 +34,10 @@ export interface Generated {
   /** The rate in each second of the first iteration. */
   readonly seconds?: readonly number[]
   readonly summary?: Partial<RunSummary>
+  /** The agent stood still for this many seconds. */
+  readonly stalled?: number
+  /** How busy the client's CPUs were in each second, 0..1. The agent itself uses a tenth of them. */
+  readonly busy?: readonly number[]
 }
 
 const templates = new Map<string, RunSummary>()
@@ -45,6 +50,8 @@ export function generatedRun({
   tail = 1,
   seconds = [],
   summary,
+  stalled = 0,
+  busy = [],
 }: Generated): MeasuredRun {
   const template =
     templates.get(plan) ??
@@ -56,7 +63,10 @@ export function generatedRun({
 
   const stages = template.stages.map((stage) => {
     const levelOf = (level: Level): number => (typeof level === 'number' ? level : level(stage.name))
-    return { ...stage, metrics: scaled(stage.metrics, levelOf(rate) / BASE_RATE, levelOf(latency), tail) }
+    const metrics = scaled(stage.metrics, levelOf(rate) / BASE_RATE, levelOf(latency), tail)
+    const stalls = stalled > 0 ? [{ ...causeOf('STALLED', { seconds: stalled }), agents: ['a'] }] : []
+    const agents = stage.agents.map((agent) => (busy.length === 0 ? agent : { ...agent, ...cpusOf(busy) }))
+    return { ...stage, metrics, agents, causes: [...stage.causes, ...stalls] }
   })
   const answers = template.answers.map((answer) => ({
     ...answer,
@@ -64,10 +74,21 @@ export function generatedRun({
   }))
 
   const totals = [stageTotalOf(stages[0]?.sequence ?? 0, seconds.map(rowOf))]
+  const perf = busy.map((share, from) => ({
+    ...rowOf(0, from),
+    ...{ agent: 'a', stage: '', sequence: 1, at: 0 },
+    machine: { seconds: 1, cpu: { cores: 2, busySeconds: 2 * share, busiestCore: share } },
+  }))
   return measuredRun(
     { ...template, label, stages, answers, verdict: 'passed', ...summary },
-    { totals, plan: comparedKeysOf([{ yaml: plan, agents: [] }])[0] },
+    { totals, perf, plan: comparedKeysOf([{ yaml: plan, agents: [] }])[0] },
   )
+}
+
+function cpusOf(shares: readonly number[]) {
+  const busy = sum(shares) / shares.length
+  const room = { cpus: 2, hostCpus: 2, busy, quota: null, throttled: 0 }
+  return { seconds: shares.length, room, cpu: { host: busy, process: 0.1 } }
 }
 
 function scaled(metrics: readonly Reading[], rate: number, latency: number, tail: number): Reading[] {

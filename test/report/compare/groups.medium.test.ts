@@ -7,12 +7,10 @@ import {
   compareMany,
   comparisonInMarkdown,
   comparisonInTerminal,
-  judge,
   type MeasuredRun,
   measuredRun,
   measurementsInCsv,
-  verdictOfJudgement,
-  withJudgement,
+  shownComparison,
 } from '../../../src/report/mod.ts'
 import { columnsOf } from '../../../src/shared/width.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
@@ -38,11 +36,11 @@ function mounted(mountOptions?: string): Generated {
 }
 
 const steady = (rate: number, more?: Generated): MeasuredRun => loggedRun(Array(10).fill(rate), more)
-const sentenceOf = (...runs: MeasuredRun[][]): string | undefined => compareMany(runs.flat()).trend?.text
+const sentenceOf = (...runs: MeasuredRun[][]): string | undefined => compareMany(runs.flat()).trend.text
 const namesOf = (...runs: MeasuredRun[][]): string[] | undefined =>
-  compareMany(runs.flat()).table?.columns.map(({ name }) => name)
-const verdictOf = (runs: MeasuredRun[][], baseline: string | null = null): string =>
-  verdictOfJudgement(judge(compareMany(runs.flat(), { baseline }), 0.1))
+  compareMany(runs.flat()).table.columns.map(({ name }) => name)
+const verdictOf = (runs: MeasuredRun[][], baseline: string | null = null): string | undefined =>
+  compareMany(runs.flat(), { baseline, failAbove: 0.1 }).judgement?.verdict
 
 describe('groups', () => {
   it('are named by what differs, if they have no label', () => {
@@ -98,7 +96,7 @@ describe('groups', () => {
 
   it('begin with the baseline, which must exist', () => {
     const runs = [...thrice('a', 100), ...thrice('b', 200)]
-    expect(compareMany(runs, { baseline: 'b' }).table?.rows[0]?.cells[1]?.difference?.change).toBeCloseTo(-0.5)
+    expect(compareMany(runs, { baseline: 'b' }).table.rows[0]?.cells[1]?.difference?.change).toBeCloseTo(-0.5)
     expect(() => compareMany(runs, { baseline: 'c' })).toThrow('no run has the label "c". Choose one of "a", "b"')
   })
 
@@ -127,7 +125,7 @@ describe('a row', () => {
     [[80, 100, 125], 'unknown'],
   ])('with %j against 100 is %s', (rates, answer) => {
     const { table } = compareMany([...thrice('a', 100), ...rates.map((rate) => generatedRun({ label: 'b', rate }))])
-    expect(table?.rows[0]?.cells[1]?.difference).toMatchObject({ answer, source: 'runs' })
+    expect(table.rows[0]?.cells[1]?.difference).toMatchObject({ answer, source: 'runs' })
   })
 
   it('takes the scatter of a group for a single run, however steady that is', () => {
@@ -135,11 +133,11 @@ describe('a row', () => {
       ...[90, 100, 110].map((rate) => steady(rate, { label: 'a' })),
       steady(85, { label: 'b' }),
     ])
-    expect(table?.rows[0]?.cells[1]?.difference?.answer).toBe('unknown')
+    expect(table.rows[0]?.cells[1]?.difference?.answer).toBe('unknown')
   })
 
   it("says that seconds can't see how runs vary", () => {
-    expect(comparisonInTerminal(compareMany([steady(100), steady(80)]), null)).toMatch(
+    expect(comparisonInTerminal(compareMany([steady(100), steady(80)]))).toMatch(
       /seconds of single runs.*\nTo tell more, run .* 3 times/,
     )
   })
@@ -149,12 +147,13 @@ describe('a row', () => {
     ['get', 'read', 'get/read'],
   ])('joins the gets of stage %s with the reads of stage %s', (first, second, stage) => {
     const reads = gets(0, 1, { stats: [statsOf('read', Array(30).fill(MS))] })
-    const { table, unjudged } = compareRuns(
+    const { table, judgement } = compareRuns(
       summaryOf(planOf(`name: ${first}, type: execute`), [gets(100)]),
       summaryOf(planOf(`name: ${second}, type: execute`), [reads]),
+      { failAbove: 0.1 },
     )
-    expect(table?.rows[0]).toMatchObject({ stage, op: 'get/read', cells: [{ value: 100 }, { value: 30 }] })
-    expect(unjudged).toEqual([])
+    expect(table.rows[0]).toMatchObject({ stage, op: 'get/read', cells: [{ value: 100 }, { value: 30 }] })
+    expect(judgement).not.toHaveProperty('unjudged')
   })
 
   it('that one group lacks is named, and the groups are not the same', () => {
@@ -163,7 +162,7 @@ describe('a row', () => {
       ...thrice('b', 100, { plan: SWEEP.replace(', 32', '') }),
     ])
     expect(warnings).toEqual(['stage read-32 is only in a'])
-    expect(trend?.text).toMatch(/^No clear winner.*not all groups have results of 4 KiB gets at depth 32/)
+    expect(trend.text).toMatch(/^No clear winner.*not all groups have results of 4 KiB gets at depth 32/)
   })
 })
 
@@ -191,7 +190,7 @@ describe('the first sentence', () => {
 
   it('lets the p99 choose the winner only if the rates are known', () => {
     const unsteady = [50, 80, 120].map((rate) => generatedRun({ label: 'b', rate, latency: 0.5 }))
-    const bestWith = (runs: MeasuredRun[]) => compareMany([...thrice('a', 100), ...runs]).table?.best
+    const bestWith = (runs: MeasuredRun[]) => compareMany([...thrice('a', 100), ...runs]).table.best
     expect([bestWith(unsteady), bestWith(thrice('b', 100, { latency: 0.5 }))]).toEqual([null, 1])
   })
 
@@ -215,8 +214,8 @@ describe('the first sentence', () => {
       ...thrice('b', 130),
       generatedRun({ label: 'c', rate: 900, summary }),
     ])
-    expect(comparison.trend?.text).toMatch(/^"b" is 30 % faster than "a" .*; "c" failed or didn't finish\.$/)
-    expect(comparisonInTerminal(comparison, null)).toMatch(/900 ✗\n.*can't tell\n/)
+    expect(comparison.trend.text).toMatch(/^"b" is 30 % faster than "a" .*; "c" failed or didn't finish\.$/)
+    expect(comparisonInTerminal(comparison)).toMatch(/900 ✗\n.*can't tell\n/)
     expect(sentenceOf([steady(100), steady(900, { summary })])).not.toMatch(/faster|No change/i)
   })
 
@@ -260,16 +259,20 @@ describe('--fail-above', () => {
     expect(verdictOf([runs], 'b')).toBe('failed')
   })
 
-  it('fails for half the rate, however much the seconds vary', () => {
-    const runs = [loggedRun([2, 2, 90, 90, 16]), steady(20)]
-    expect([verdictOf([runs]), sentenceOf(runs)]).toEqual(['not_met', expect.stringMatching(/^Slower/)])
+  it("can't measure half the rate if its interval includes 0, and no view quotes that change", () => {
+    const comparison = compareMany([loggedRun([2, 2, 90, 90, 16]), steady(20)], { failAbove: 0.1 })
+
+    expect([comparison.exit, comparison.table.rows[0]?.cells[1]?.difference?.answer]).toEqual([9, 'unknown'])
+    expect(comparison.trend.text).toMatch(/^Couldn't measure the storage: the rate of .* varies too much\.$/)
+    expect(comparisonInTerminal(comparison)).not.toContain('50 %')
+    expect(sentenceOf([loggedRun([2, 2, 90, 90, 16]), steady(20)])).toMatch(/^No clear change[^%]*$/)
   })
 
   it('keeps a limit below 5 %, and the sentence says so', () => {
-    const comparison = compareMany([steady(100), steady(97)])
-    expect(comparison.trend?.text).toMatch(/^No change/)
-    expect(withJudgement(comparison, judge(comparison, 0.02)).trend?.text).toMatch(
-      /^Worse by more than the limit of 2 %/,
+    const runs = [steady(100), steady(97)]
+    expect(sentenceOf(runs)).toMatch(/^No change/)
+    expect(compareMany(runs, { failAbove: 0.02 }).trend.text).toMatch(
+      /^Worse by more than the limit of 2 %.* fell by 3 %/,
     )
   })
 })
@@ -279,7 +282,7 @@ describe('the views', () => {
     const runs = Array.from({ length: 8 }, (_, at) =>
       thrice(`a rather long 名前 of setting-${at}`, 111 * (at + 1)),
     ).flat()
-    const lines = comparisonInTerminal(compareMany(runs), null, { width: 80 }).split('\n')
+    const lines = comparisonInTerminal(compareMany(runs), { width: 80 }).split('\n')
 
     expect(lines.filter((line) => columnsOf(line) > 80 || line.includes('…'))).toEqual([])
     expect(
@@ -295,16 +298,16 @@ describe('the views', () => {
     const runs = [...thrice('a', 100), ...thrice('=1+1,"@team"|<b>\n\x1b[2J', 200)]
     const comparison = compareMany(runs)
 
-    expect(comparisonInTerminal(comparison, null, { width: 80 })).not.toContain('\x1b')
-    expect(comparisonInMarkdown(comparison, null).replace(/^```text\n[\s\S]*?^```$|`[^`\n]+`/gm, '')).not.toMatch(
-      /team|<b>/,
-    )
+    expect(comparisonInTerminal(comparison, { width: 80 })).not.toContain('\x1b')
+    expect(comparisonInMarkdown(comparison).replace(/^```text\n[\s\S]*?^```$|`[^`\n]+`/gm, '')).not.toMatch(/team|<b>/)
     expect(measurementsInCsv(runs)).toContain(`,"'=1+1,""@team""|<b>`)
   })
 
-  it('show a comparison that an older release has saved', () => {
-    const { table: _, trend: __, ...saved } = compareMany([steady(100), steady(80)])
-    expect(comparisonInTerminal(saved, null)).toMatch(/IOPS +100 +80 +-20 % +worse/)
+  it('name the page by the labels', () => {
+    expect(shownComparison(compareMany([...thrice('old', 100), ...thrice('new', 90)])).title).toBe(
+      'Comparison of old, new',
+    )
+    expect(shownComparison(compareMany(thrice('nightly', 100))).title).toBe('Comparison of 3 runs of nightly')
   })
 })
 
@@ -316,6 +319,7 @@ it('fails a mix whose total is worse, although each of its operations varies too
       return measuredRun({ ...summaryOf(ONE_STAGE, [gets(0, 1, { stats })]), label, verdict: 'passed' })
     })
 
-  const { changes } = judge(compareMany([...runsOf('old', 100), ...runsOf('new', 70)]), 0.1)
+  const { changes = [] } =
+    compareMany([...runsOf('old', 100), ...runsOf('new', 70)], { failAbove: 0.1 }).judgement ?? {}
   expect(new Set(changes.filter(({ verdict }) => verdict === 'worse').map(({ op }) => op))).toEqual(new Set(['all']))
 })

@@ -1,7 +1,7 @@
 /** Rates that the load itself sets aren't judged: those within a mix, and a fixed rate that both sides reached. */
 
 import { expect, it } from 'vitest'
-import { type Comparison, compareMany, judge, measuredRun } from '../../../src/report/mod.ts'
+import { type Comparison, compareMany, measuredRun } from '../../../src/report/mod.ts'
 import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
 import { statsOf, type Work } from '../../results/samples.ts'
@@ -15,15 +15,15 @@ function compared(plan: string, before: Work, after: Work): Comparison {
     const summary = summaryOf(plan, [work])
     return [1, 2, 3].map(() => measuredRun({ ...summary, label }))
   })
-  return compareMany(runs)
+  return compareMany(runs, { failAbove: 0.1 })
 }
 
 function rowsOf({ table }: Comparison): string[] {
-  return table?.rows.map(({ op, metric, cells }) => `${op} ${metric} ${cells[1]?.difference?.answer}`) ?? []
+  return table.rows.map(({ op, metric, cells }) => `${op} ${metric} ${cells[1]?.difference?.answer}`)
 }
 
 function failing(comparison: Comparison): string[] {
-  return judge(comparison, 0.1).changes.map(({ op, name }) => `${op} ${name}`)
+  return comparison.judgement?.changes.map(({ op, name }) => `${op} ${name}`) ?? ['nothing was judged']
 }
 
 it('in a mix whose stats got slower, the gets are the same', () => {
@@ -39,13 +39,7 @@ it('in a mix whose stats got slower, the gets are the same', () => {
     'stat mean worse',
     'stat p99 worse',
   ])
-  expect(failing(comparison)).toEqual(['stat p99', 'stat mean', 'all IOPS', 'all Throughput'])
-  expect(comparison.stages[0]?.measures[0]).toMatchObject({
-    metric: 'ops',
-    values: [300, 300, 300, 100, 100, 100],
-    isJudged: false,
-    answer: 'unknown',
-  })
+  expect(failing(comparison)).toEqual(['all IOPS', 'all Throughput', 'stat mean', 'stat p99'])
 })
 
 it('a fixed rate that both sides reached is judged by its latencies', () => {
@@ -54,7 +48,7 @@ it('a fixed rate that both sides reached is judged by its latencies', () => {
 
   const slower = compared(FIXED, gets(100), gets(100, 2))
   expect(rowsOf(slower)).toEqual(['get mean worse', 'get p99 worse'])
-  expect(failing(slower)).toEqual(['get p99', 'get mean'])
+  expect(failing(slower)).toEqual(['get mean', 'get p99'])
 })
 
 it('a fixed rate that one side missed is judged by its rate too', () => {

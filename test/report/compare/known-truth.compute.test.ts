@@ -1,20 +1,12 @@
 /** Comparisons of generated runs give the true answer often enough, and all outputs give the same one. */
 
 import { expect, it } from 'vitest'
-import {
-  compareMany,
-  comparisonInMarkdown,
-  comparisonInTerminal,
-  judge,
-  shownComparison,
-  withJudgement,
-} from '../../../src/report/mod.ts'
+import { compareMany, comparisonInMarkdown, comparisonInTerminal, shownComparison } from '../../../src/report/mod.ts'
 import { Prng } from '../../sim/prng.ts'
 import {
   alarmsOfSingleRuns,
   claimsDifference,
   failedHistories,
-  failsAbove,
   falseClaims,
   falseSames,
   HIDDEN_DIFFERENCES,
@@ -65,18 +57,16 @@ it('the sentence, the table, the page, Markdown, JSON and the exit code agree', 
 
   for (let trial = 0; trial < 120; trial += 1) {
     const levels: Record<string, number> = { s4: 0.4 + random.next(), 's0-2': 0.8 + 0.7 * random.next() }
-    const comparison = compareMany(
-      noisyGroups(random, 2, 1 + (trial % 5), (step, group) => (group === 1 ? (levels[step] ?? 1) : 1)),
-    )
-    const judgement = judge(comparison, 0.1)
-    const { table, trend }: typeof comparison = JSON.parse(JSON.stringify(withJudgement(comparison, judgement)))
+    const runs = noisyGroups(random, 2, 1 + (trial % 5), (step, group) => (group === 1 ? (levels[step] ?? 1) : 1))
+    const comparison = compareMany(runs, { failAbove: 0.1 })
+    const { table, trend }: typeof comparison = JSON.parse(JSON.stringify(comparison))
 
-    const differences = table?.rows.flatMap(({ cells }) => cells[1]?.difference ?? []) ?? []
+    const differences = table.rows.flatMap(({ cells }) => cells[1]?.difference ?? [])
     const words = differences.map(({ answer }) => answer.replace('unknown', "can't tell"))
-    const page = shownComparison(comparison, judgement)
-    expect([page.sentence?.text, page.grid.rows.map(({ cells }) => cells[1]?.answer)]).toEqual([trend?.text, words])
-    for (const text of [comparisonInTerminal(comparison, judgement), comparisonInMarkdown(comparison, judgement)]) {
-      expect(oneLine(text)).toContain(oneLine(trend?.text ?? 'a sentence'))
+    const page = shownComparison(comparison)
+    expect([page.sentence.text, page.grid.rows.map(({ cells }) => cells[1]?.answer)]).toEqual([trend.text, words])
+    for (const text of [comparisonInTerminal(comparison), comparisonInMarkdown(comparison)]) {
+      expect(oneLine(text)).toContain(oneLine(trend.text))
       expect(
         [...text.matchAll(/^[ |].* (?:IOPS|Throughput|p99) .*(better|worse|same|can't tell)[* |]*$/gm)].map(
           ([, word]) => word,
@@ -85,14 +75,20 @@ it('the sentence, the table, the page, Markdown, JSON and the exit code agree', 
     }
 
     const losses = differences.filter(({ answer, change }) => answer === 'worse' && Math.abs(change ?? 1) > 0.1)
-    const fails = failsAbove(comparison, 0.1)
+    const fails = comparison.exit === 7
     if (losses.some(({ isSure }) => isSure)) expect(fails).toBe(true)
-    if (fails) expect([losses.length > 0, trend?.tone]).toEqual([true, 'bad'])
+    if (fails) expect([losses.length > 0, trend.tone]).toEqual([true, 'bad'])
 
-    expect(claimsDifference(comparison)).toBe(differences.some(({ isSure }) => isSure))
+    for (const { stage, name, change } of comparison.judgement?.changes ?? [])
+      expect(table.rows.find((row) => row.stage === stage && row.name === name)?.cells[1]?.difference?.change).toBe(
+        change,
+      )
+
+    const withoutGate = compareMany(runs)
+    expect(claimsDifference(withoutGate)).toBe(differences.some(({ isSure }) => isSure))
     for (const { answer, isSure } of differences)
-      if (isSure) expect(comparison.trend?.text).toMatch(answer === 'worse' ? /slower|worse/ : /faster|better/)
-    outcomes.add(`${fails} ${table?.best}`)
+      if (isSure) expect(withoutGate.trend.text).toMatch(answer === 'worse' ? /slower|worse/ : /faster|better/)
+    outcomes.add(`${fails} ${table.best}`)
   }
   expect([...outcomes]).toEqual(expect.arrayContaining(['true 0', 'true null', 'false 1', 'false null']))
 })

@@ -1,6 +1,6 @@
 /** How often comparisons of generated runs are right. A suite bounds these shares, and `npm run bench -- groups` prints them. */
 
-import { type Comparison, compareMany, judge, type MeasuredRun, verdictOfJudgement } from '../../../src/report/mod.ts'
+import { type Comparison, compareMany, type MeasuredRun } from '../../../src/report/mod.ts'
 import { Prng } from '../../sim/prng.ts'
 import { generatedRun, loggedRun, normal, TEN_STAGES } from './generated.ts'
 
@@ -24,11 +24,11 @@ function shareOf(trials: number, holds: (random: Prng) => boolean, seed = 1): nu
 }
 
 export function claimsDifference({ trend }: Comparison): boolean {
-  return /^("g\d" is \d+ %|(Slower|Faster) since)/.test(trend?.text ?? '')
+  return /^("g\d" is \d+ %|(Slower|Faster) since)/.test(trend.text)
 }
 
-export function failsAbove(comparison: Comparison, limit: number): boolean {
-  return verdictOfJudgement(judge(comparison, limit)) === 'not_met'
+export function failsAbove(runs: readonly MeasuredRun[], failAbove: number): boolean {
+  return compareMany(runs, { failAbove }).exit === 7
 }
 
 export function falseClaims(trials: number, groups: number, rounds: number): number {
@@ -36,7 +36,7 @@ export function falseClaims(trials: number, groups: number, rounds: number): num
 }
 
 export function falseAlarms(trials: number, rounds: number): number {
-  return shareOf(trials, (random) => failsAbove(compareMany(noisyGroups(random, 2, rounds)), 0.1))
+  return shareOf(trials, (random) => failsAbove(noisyGroups(random, 2, rounds), 0.1))
 }
 
 /** One step of one stage loses 30 %. It counts if the sentence begins with it, as a sure loss. */
@@ -48,8 +48,8 @@ export function namedLosses(trials: number, layout: 'two labels' | 'before and a
   return shareOf(trials, (random) => {
     const runs = layout === 'two labels' ? noisyGroups(random, 2, 5, truth) : noisyGroups(random, 1, 10, truth)
     const { trend, table } = compareMany(runs)
-    const row = table?.rows[table.leadingRow ?? -1]
-    return trend?.tone === 'bad' && row?.stage === 's1-8' && row.metric === 'ops' && trend.text.includes('s1-8')
+    const row = table.rows[table.leadingRow ?? -1]
+    return trend.tone === 'bad' && row?.stage === 's1-8' && row.metric === 'ops' && trend.text.includes('s1-8')
   })
 }
 
@@ -63,8 +63,8 @@ export const HIDDEN_DIFFERENCES: Readonly<Record<string, Truth>> = {
 export function falseSames(trials: number, truth: Truth): number {
   return shareOf(trials, (random) => {
     const { table, trend } = compareMany(noisyGroups(random, 2, 3, truth))
-    const rates = table?.rows.filter(({ metric }) => metric === 'ops') ?? []
-    return trend?.text.includes('the same') || rates.some(({ cells }) => cells[1]?.difference?.answer === 'same')
+    const rates = table.rows.filter(({ metric }) => metric === 'ops')
+    return trend.text.includes('the same') || rates.some(({ cells }) => cells[1]?.difference?.answer === 'same')
   })
 }
 
@@ -78,7 +78,7 @@ export function alarmsOfSingleRuns(trials: number, factor: number): number {
     })
     return loggedRun(seconds)
   }
-  return shareOf(trials, (random) => failsAbove(compareMany([runOf(random, 1000), runOf(random, 1000 * factor)]), 0))
+  return shareOf(trials, (random) => failsAbove([runOf(random, 1000), runOf(random, 1000 * factor)], 0))
 }
 
 /** Each has a standard deviation of 1. */
@@ -97,7 +97,10 @@ export function failedHistories(trials: number, factor: number, noise: (random: 
     return loggedRun(Array(5).fill(1000 * rate * (night < 15 ? 1 : factor)), { latency: mean, tail: p99 / mean })
   }
   const fails = (random: Prng): boolean =>
-    failsAbove(compareMany(Array.from({ length: 20 }, (_, night) => nightOf(random, night))), 0.1)
+    failsAbove(
+      Array.from({ length: 20 }, (_, night) => nightOf(random, night)),
+      0.1,
+    )
 
   return shareOf(trials, fails, seed)
 }

@@ -69,7 +69,7 @@ it('fails if a rate is worse by more than the limit and the noise', async () => 
   const [base, other] = [await resultsOf(STEADY), await resultsOf(slower(STEADY))]
   const { code, text } = await compare(base, other, '--fail-above', '10%')
   expect(text).toMatch(/^ +read +get +IOPS +1,000.* 800.* -20 % +-20 to -20 % +worse$/m)
-  expect(text).toMatch(/^Worse by more than 10 %, and by more than equal runs vary:\n {3}read, get: IOPS -20 % ▼$/m)
+  expect(text).toMatch(/^Worse by more than 10 %:\n {3}read, get: IOPS -20 % ▼$/m)
   expect(code).toBe(7)
   expect((await compare(base, other, '--fail-above', '25%')).code).toBe(0)
   expect((await compare(base, other)).code).toBe(0)
@@ -82,7 +82,9 @@ it('calls a change noise if the rates vary as much', async () => {
     '--fail-above',
     '10%',
   )
-  expect(text).toMatch(/^Worse by more than 10 %, but equal runs vary as much:\n {3}read, get: IOPS -20 % ▼$/m)
+  expect(text).toMatch(
+    /^These may be worse .*, because equal runs vary as much:\n {3}read, get: IOPS -\d+ to \+\d+ %$/m,
+  )
   expect(code).toBe(0)
 })
 
@@ -90,7 +92,7 @@ it('says if runs are too short to judge', async () => {
   const short = STEADY.slice(0, 2)
   const args = [await resultsOf(short), await resultsOf(slower(short)), '--fail-above', '10%'] as const
   const { code, text } = await compare(...args)
-  expect(text).toMatch(/^Worse by more than 10 %, but there is too little data .*:\n {3}read, get: IOPS -20 % ▼$/m)
+  expect(text).toMatch(/^These may be worse .*, because the runs are too short to tell:\n {3}read, get: IOPS -20 % ▼$/m)
   expect(code).toBe(0)
   const { judgement } = JSON.parse((await compare(...args, '--json')).text)
   expect(judgement.changes[0]).toMatchObject({ stage: 'read', op: 'get', name: 'IOPS', verdict: 'unknown' })

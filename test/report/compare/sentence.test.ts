@@ -2,13 +2,13 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { compareMany, judge, type MeasuredRun, withJudgement } from '../../../src/report/mod.ts'
+import { compareMany, type MeasuredRun } from '../../../src/report/mod.ts'
 import { countingOf } from '../../../src/results/mod.ts'
 import { planOf } from '../../results/runs.ts'
 import { Prng } from '../../sim/prng.ts'
 import { type Generated, generatedRun, loggedRun, normal, ONE_STAGE, SWEEP } from './generated.ts'
 
-const sentenceOf = (...runs: MeasuredRun[][]): string => compareMany(runs.flat()).trend?.text ?? ''
+const sentenceOf = (...runs: MeasuredRun[][]): string => compareMany(runs.flat()).trend.text
 const thrice = (label: string, more: Generated): MeasuredRun[] => [1, 2, 3].map(() => generatedRun({ label, ...more }))
 const atDepth = (depth: number): string => `${ONE_STAGE}concurrency: ${depth}`
 
@@ -53,13 +53,10 @@ it('says so if further loads may have changed in the same direction', () => {
 })
 
 it('says in which part the loads differ, also if the gate fails', () => {
-  const comparison = compareMany([
-    ...thrice('a', { plan: atDepth(8) }),
-    ...thrice('b', { plan: atDepth(32), rate: 200, latency: 2 }),
-  ])
+  const runs = [...thrice('a', { plan: atDepth(8) }), ...thrice('b', { plan: atDepth(32), rate: 200, latency: 2 })]
 
-  expect(comparison.trend?.text).toMatch(/; the loads differ: depth 8 against depth 32\.$/)
-  expect(withJudgement(comparison, judge(comparison, 0.1)).trend?.text).toMatch(/^Worse .* depth 8 against depth 32\.$/)
+  expect(sentenceOf(runs)).toMatch(/; the loads differ: depth 8 against depth 32\.$/)
+  expect(compareMany(runs, { failAbove: 0.1 }).trend.text).toMatch(/^Worse .* depth 8 against depth 32\.$/)
 })
 
 it('says which runs were buffered', () => {
@@ -83,7 +80,7 @@ it('names no flag for the former load if a user has changed the jobs', () => {
   const old = thrice('old', { plan: atDepth(8) }).map((run) => ofLine(run, 9, '8'))
   const now = thrice('new', { plan: atDepth(8), rate: 150 }).map((run) => ofLine(run, 9, '1'))
 
-  expect(compareMany([...old, ...now]).trend?.text).toMatch(/; the loads differ: 8 jobs against 1 job\.$/)
+  expect(compareMany([...old, ...now]).trend.text).toMatch(/; the loads differ: 8 jobs against 1 job\.$/)
 })
 
 it('names the flag for the former load, if only new defaults changed it', () => {
@@ -106,8 +103,8 @@ it('names no best from the seconds of single runs', () => {
   const runs = [100, 150, 120].map((rate, at) => loggedRun(Array(10).fill(rate), { label: `g${at}` }))
   const { trend, table } = compareMany(runs)
 
-  expect(trend?.text).toMatch(/^"g1" is 50 % faster than "g0" .*; none is surely the best of 3 groups\.$/)
-  expect(table?.best).toBeNull()
+  expect(trend.text).toMatch(/^"g1" is 50 % faster than "g0" .*; none is surely the best of 3 groups\.$/)
+  expect(table.best).toBeNull()
 })
 
 it('has nothing to compare in one loop', () => {
@@ -155,9 +152,9 @@ it('has at most 40 words and hides no sure loss, whatever is compared', { tags: 
       return isOfLine ? ofLine(run, era === 0 ? 8 : 9, era === 0 ? '8' : '1') : run
     })
 
-    const comparison = compareMany(runs, { unread: oneOf([], ['a folder is left out']) })
-    const { trend, table } = comparison
-    for (const { text = '' } of [trend ?? {}, withJudgement(comparison, judge(comparison, 0.1)).trend ?? {}]) {
+    const unread = oneOf([], ['a folder is left out'])
+    const { trend, table } = compareMany(runs, { unread })
+    for (const { text } of [trend, compareMany(runs, { unread, failAbove: 0.1 }).trend]) {
       expect(text.split(/\s+/).length, text).toBeLessThanOrEqual(40)
       openings.add(
         text
@@ -167,9 +164,9 @@ it('has at most 40 words and hides no sure loss, whatever is compared', { tags: 
       )
     }
 
-    const differences = table?.rows.flatMap(({ cells }) => cells.at(-1)?.difference ?? []) ?? []
+    const differences = table.rows.flatMap(({ cells }) => cells.at(-1)?.difference ?? [])
     if (groups <= 2 && differences.some(({ answer, isSure }) => isSure && answer === 'worse'))
-      expect(trend?.text).toMatch(/slower|worse|behind|No group wins/i)
+      expect(trend.text).toMatch(/slower|worse|behind|No group wins/i)
   }
   expect([...openings]).toEqual(expect.arrayContaining(['a label', 'Slower since', 'Worse by', 'No sure', 'No group']))
 })

@@ -20,23 +20,21 @@ function trendOf(runs: readonly RunSummary[]) {
   const shown = shownComparison(comparison)
   const cells = shown.headlines.rows.flatMap((row) => row.cells)
   const points = shown.charts.flatMap(({ lines }) => lines.flatMap((line) => line.points))
-  const tones = [shown.sentence ?? {}, ...cells, ...points].flatMap(
-    ({ tone }: { tone?: string | undefined }) => tone ?? [],
-  )
+  const tones = [shown.sentence, ...cells, ...points].flatMap(({ tone }: { tone?: string | undefined }) => tone ?? [])
   return { ...shown, comparison, tones: [...new Set(tones)] }
 }
 
 it('names a step and its first run, at the start and at the end of the terminal', () => {
   const { sentence, charts, tones, comparison } = trendOf(nights(30, (at) => (at < 18 ? 1 : 0.8)))
   const since = 'Slower since 2027-02-02 08:00 UTC (night-19 plan 1):'
-  expect(sentence?.text).toMatch(
+  expect(sentence.text).toMatch(
     /\): the rate of 4 KiB gets at depth 16 fell by (19|20|21) %, from [\d,]+ to \d+ ops\/s\.$/,
   )
   expect(tones).toEqual(['bad'])
   expect(charts.slice(0, 1).map(({ title, x }) => [title, x.labels?.[0], x.labels?.length])).toEqual([
     ['read: rate', '2027-01-15', 30],
   ])
-  const lines = comparisonInTerminal(comparison, null, { width: 80 }).split('\n')
+  const lines = comparisonInTerminal(comparison, { width: 80 }).split('\n')
   expect(lines[0]).toContain(since)
   expect(lines.slice(-13).join('\n')).toContain(since)
   expect(lines.length).toBeLessThan(30)
@@ -47,11 +45,11 @@ it('among three runs, one slower run may be an outlier, and two are a lasting ch
     text: expect.stringMatching(/^Slower in the newest run, which may be an outlier/),
     tone: 'warning',
   })
-  expect(trendOf(nights(3, (at) => (at < 1 ? 1 : 0.5))).sentence?.text).toMatch(/^Slower since/)
+  expect(trendOf(nights(3, (at) => (at < 1 ? 1 : 0.5))).sentence.text).toMatch(/^Slower since/)
 })
 
 it('names a drift and a gain', () => {
-  expect(trendOf(nights(60, (at) => 1 - at / 200)).sentence?.text).toMatch(/^Slower since 2027-01-.* fell gradually by/)
+  expect(trendOf(nights(60, (at) => 1 - at / 200)).sentence.text).toMatch(/^Slower since 2027-01-.* fell gradually by/)
   expect(trendOf(nights(20, (at) => (at < 9 ? 1 : 1.3))).sentence).toMatchObject({
     text: expect.stringMatching(/^Faster since 2027-01-24/),
     tone: 'good',
@@ -60,7 +58,7 @@ it('names a drift and a gain', () => {
 
 it('noise is no lasting change, and gets no colour', () => {
   const { sentence, tones } = trendOf(nights(30, () => 1))
-  expect(sentence?.text).toMatch(
+  expect(sentence.text).toMatch(
     /^No lasting change in 30 runs since 2027-01-15 08:00 UTC: the rate .* ranges from 9\d\d /,
   )
   expect(tones).toEqual([])
@@ -68,19 +66,19 @@ it('noise is no lasting change, and gets no colour', () => {
 
 it.each([11, 0])('an outlier at %i is no lasting change, but the range names it', (outlier) => {
   const { sentence } = trendOf(nights(30, (at) => (at === outlier ? 1.6 : 1)))
-  expect(sentence?.text).toContain('without a lasting change')
-  expect(sentence?.text).toContain(`(run ${outlier + 1})`)
+  expect(sentence.text).toContain('without a lasting change')
+  expect(sentence.text).toContain(`(run ${outlier + 1})`)
 })
 
 it('warns if only the newest run is slow', () => {
   const { sentence, tones } = trendOf(nights(30, (at) => (at === 29 ? 0.5 : 1)))
-  expect(sentence?.text).toMatch(/^Slower in the newest run, which may be an outlier: .* fell by 50 %/)
+  expect(sentence.text).toMatch(/^Slower in the newest run, which may be an outlier: .* fell by 50 %/)
   expect(tones).toEqual(['warning'])
 })
 
 it('neither colours nor denies a change of a few short runs', () => {
   const { sentence, tones } = trendOf(nights(3, (at) => 1 - at / 25))
-  expect(sentence?.text).toMatch(/^No clear change in 3 runs.*too few and too short/)
+  expect(sentence.text).toMatch(/^No clear change in 3 runs.*too few and too short/)
   expect(tones).toEqual([])
 })
 

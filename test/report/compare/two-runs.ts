@@ -9,10 +9,15 @@ interface More {
   readonly between?: readonly RunSummary[]
   /** The YAML of the two plans. */
   readonly plans?: readonly [base: string, other: string]
+  readonly failAbove?: number
 }
 
 /** Compares the run `other` with the older run `base`. */
-export function compareRuns(base: RunSummary, other: RunSummary, { between = [], plans }: More = {}): Comparison {
+export function compareRuns(
+  base: RunSummary,
+  other: RunSummary,
+  { between = [], plans, ...choices }: More = {},
+): Comparison {
   const [basePlan, otherPlan] =
     plans === undefined
       ? []
@@ -20,9 +25,12 @@ export function compareRuns(base: RunSummary, other: RunSummary, { between = [],
           { yaml: plans[0], agents: base.agents },
           { yaml: plans[1], agents: other.agents },
         ])
-  return compareMany([
-    measuredRun(base, { plan: basePlan }),
-    ...between.map((summary) => measuredRun(summary)),
-    measuredRun(other, { plan: otherPlan }),
-  ])
+  return compareMany(
+    [
+      measuredRun(base, { plan: basePlan }),
+      ...between.map((summary) => measuredRun(summary)),
+      measuredRun(other, { plan: otherPlan }),
+    ],
+    choices,
+  )
 }

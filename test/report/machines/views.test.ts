@@ -8,7 +8,6 @@ import { readWindows } from '../../../src/cli/commands/report-windows.ts'
 import {
   compareMany,
   comparisonInTerminal,
-  judge,
   measurementsInCsv,
   overviewOf,
   readShownMachines,
@@ -94,13 +93,13 @@ describe('a comparison', async () => {
   }
 
   it('shows the figures of the servers, and judges none', async () => {
-    const comparison = compareMany(await compared())
-    const text = comparisonInTerminal(comparison, null, { width: 100 })
+    const comparison = compareMany(await compared(), { failAbove: 0.05 })
+    const text = comparisonInTerminal(comparison, { width: 100 })
 
     expect(text).toMatch(/servers +CPU +25 % +75 % +\+200 %$/m)
     expect(text).toMatch(/servers +disk reads \/ load +1\.00 +-$/m)
     expect(text).toContain('B lacks readings of s2 in get.')
-    expect(judge(comparison, 0.05).changes).toEqual([])
+    expect(comparison.judgement?.changes).toEqual([])
   })
 
   it('has them in the CSV file, with empty cells for what is unknown', async () => {

@@ -22,7 +22,7 @@ import { deflateSync, inflateSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type RunSummary, readSummary, renderTable } from '../../../src/cli/mod.ts'
 import { readSecret } from '../../../src/cli/session/mesh-options.ts'
-import { compareMany, measuredRun, reportOf } from '../../../src/report/mod.ts'
+import { type Comparison, compareMany, measuredRun, reportOf } from '../../../src/report/mod.ts'
 import { readResults, rebuildResults } from '../../../src/results/mod.ts'
 import { conclude } from '../../../src/results/verdict/conclude.ts'
 import { compareRuns } from '../../report/compare/two-runs.ts'
@@ -124,15 +124,15 @@ describe.each([
 })
 
 it('"paceline report --compare" compares the samples', async () => {
-  const { rows } = JSON.parse(await paceline('report', '--compare', '1/quickstart', '1/majority', '--json'))
-  const reads = rows.filter((row: { readonly stage: string }) => row.stage === 'read')
-  expect(reads.map(({ measure, base, other }: Record<string, unknown>) => [measure, base, other])).toEqual([
-    ['ops/s', expect.closeTo(11_551, 0), expect.closeTo(12_574, 0)],
-    ['MiB/s', expect.closeTo(722, 0), expect.closeTo(196, 0)],
-    ['p50 us', expect.closeTo(11, 0), expect.closeTo(7.4, 0)],
-    ['p99 us', expect.closeTo(34, 0), expect.closeTo(28, 0)],
-    ['errors', 0, 0],
-  ])
+  const { table }: Comparison = JSON.parse(
+    await paceline('report', '--compare', '1/quickstart', '1/majority', '--json'),
+  )
+  const reads = table.rows.filter(({ stage }) => stage === 'read')
+  expect(Object.fromEntries(reads.map(({ metric, cells }) => [metric, cells.map((cell) => cell?.value)]))).toEqual({
+    ops: [expect.closeTo(11_551, 0), expect.closeTo(12_574, 0)],
+    throughput: [expect.closeTo(722, 0), expect.closeTo(196, 0)],
+    p99: [expect.closeTo(34, 0), expect.closeTo(28, 0)],
+  })
 })
 
 it.each([

@@ -3,7 +3,6 @@
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
-import { judge } from '../../../src/report/compare/regressions.ts'
 import { overviewOf } from '../../../src/report/overview.ts'
 import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
@@ -83,8 +82,9 @@ it('a step with "busy" answers proves no limit on latency', () => {
 it('a comparison judges the rates of two peaks, whatever their depths', () => {
   const base = runOf([80, 160, 159])
 
-  expect(judge(compareRuns(base, runOf([20, 159, 160])), 0.1)).toEqual({ limit: 0.1, changes: [] })
-  expect(judge(compareRuns(base, runOf([40, 39, 38])), 0.1).changes).toMatchObject([{ stage: 's', verdict: 'worse' }])
+  const changesWith = (rates: number[]) => compareRuns(base, runOf(rates), { failAbove: 0.1 }).judgement?.changes
+  expect(changesWith([20, 159, 160])).toEqual([])
+  expect(changesWith([40, 39, 38])).toMatchObject([{ stage: 's', verdict: 'worse' }])
 })
 
 it('a set-up has no answer, and only "busy" answers are excused', () => {

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { judge, verdictOfJudgement } from '../../../src/report/compare/regressions.ts'
 import { overviewOf } from '../../../src/report/overview.ts'
 import { valueCell } from '../../../src/report/tables.ts'
 import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
@@ -89,12 +88,12 @@ it.each([
     ...summaryOf(stage('duration: 9s'), [gets(ops)]),
     format,
   })
-  const compared = compareRuns(run(before, 100), run(after, count))
+  const compared = compareRuns(run(before, 100), run(after, count), { failAbove: 0.1 })
 
-  expect(verdictOfJudgement(judge(compared, 0.1))).toBe(verdict)
+  expect(compared.judgement?.verdict).toBe(verdict)
   expect(compared.warnings.some((text) => text.includes('counted in another way'))).toBe(verdict === 'doubtful')
   // Nothing corrects the figures.
-  const ops = compared.stages.flatMap(({ measures }) => measures).find(({ metric }) => metric === 'ops')
+  const ops = compared.table.rows.find(({ metric }) => metric === 'ops')?.cells[1]?.difference
   expect(ops?.change).toBeCloseTo(count / 100 - 1)
 })
 

@@ -3,7 +3,6 @@
 import { listed, plural } from '../../../shared/format.ts'
 import { type Group, stateOf } from '../groups.ts'
 import { type Grid, isMeasured } from '../rows.ts'
-import { isOverTime } from '../sides.ts'
 import { type LoadDifferences, loadDifferencesOf } from '../table/load-differences.ts'
 import type { MeasuredRun } from '../table/runs.ts'
 import { differingSettings, inBrief } from '../table/settings.ts'
@@ -19,7 +18,10 @@ export interface Compared {
   readonly runs: readonly MeasuredRun[]
   readonly groups: readonly Group[]
   readonly grid: Grid
-  readonly followed: readonly FollowedRow[]
+  /** Null unless the runs are one test over time. */
+  readonly followed: readonly FollowedRow[] | null
+  /** Null unless a change has failed `--fail-above`. */
+  readonly ofGate: Sentence | null
 }
 
 /**
@@ -29,7 +31,11 @@ export interface Compared {
 export function firstSentence(compared: Compared, unread: number): Omit<Sentence, 'clauses'> & Omit<Trend, 'series'> {
   const { rows, columns } = compared.grid
   const loads = loadDifferencesOf([...new Set(rows.map(({ step }) => step))], columns)
-  const { clauses, tone, row, best } = answerOf(compared)
+  const { ofGate } = compared
+  const answer = answerOf(compared)
+  // The answer may miss what has failed: the limit may be below the 5 % that count as the same, or another group may be the best.
+  const isOfGate = ofGate !== null && !(ofGate.tone === 'bad' && answer.tone === 'bad')
+  const { clauses, tone, row } = isOfGate ? ofGate : answer
 
   // One gap is enough to send the reader to the warnings, which have all.
   const gaps = gapsOf(compared, unread).map((gap, at) => (at === 0 ? gap : gap.with(0, '')))
@@ -41,7 +47,7 @@ export function firstSentence(compared: Compared, unread: number): Omit<Sentence
     ...(caveats.length > 0 && { caveat: fitClauses(caveats, WORDS_MAX / 2).replace(/^; /, '') }),
     tone: isWeak && tone !== 'bad' ? 'warning' : tone,
     row,
-    best,
+    best: answer.best,
   }
 }
 
@@ -49,7 +55,7 @@ function answerOf({ runs, groups, grid, followed }: Compared): Sentence {
   const warning = (text: string): Sentence => ({ clauses: [[text]], tone: 'warning' })
   if (runs.length === 1) return warning('Nothing to compare: there is only one run')
   if (grid.columns.length === 1) return warning('Nothing to compare: each load ran only once')
-  if (groups.length === 1) return sentenceOfRuns(grid, followed, runs)
+  if (groups.length === 1) return sentenceOfRuns(grid, followed ?? [], runs)
 
   const sharing = grid.rows.filter(isMeasured).map(({ cells }) => cells.filter((cell) => cell !== null).length)
   if (sharing.every((count) => count < 2))
@@ -58,7 +64,7 @@ function answerOf({ runs, groups, grid, followed }: Compared): Sentence {
     return warning('No group wins: most ran different loads, so name only the runs that belong together')
 
   const ranking = rankingSentence(grid)
-  if (!isOverTime(groups, runs)) return ranking
+  if (followed === null) return ranking
 
   // A change without a tone isn't sure.
   const changed = changeSentence(followed, runs)
@@ -103,7 +109,7 @@ function loadClauses({ parts, formerLoad }: LoadDifferences, grid: Grid): Clause
 }
 
 /** The gravest first. */
-function gapsOf({ groups, grid }: Compared, unread: number): Clause[] {
+function gapsOf({ groups, grid, ofGate }: Compared, unread: number): Clause[] {
   const columnsThat = (state: string): number[] => grid.columns.flatMap((one, at) => (stateOf(one) === state ? at : []))
   const failed = columnsThat('failed')
   const doubtful = groups.length === 1 ? [] : columnsThat('doubtful')
@@ -111,6 +117,13 @@ function gapsOf({ groups, grid }: Compared, unread: number): Clause[] {
 
   if (failed.length > 0) gaps.push(['; some runs failed', `; ${namesOf(grid, failed)} failed or didn't finish`])
   if (unread > 0) gaps.push(['; some folders are unreadable', `; ${plural(unread, 'folder')} couldn't be read`])
+
+  const disturbed = [...grid.columns.keys()].filter((at) =>
+    grid.rows.some((row) => isMeasured(row) && row.samples[at]?.isDisturbed),
+  )
+  // A gate that couldn't measure says why.
+  if (disturbed.length > 0 && ofGate?.tone !== 'warning')
+    gaps.push(['; the client was disturbed', `; the client was disturbed in ${namesOf(grid, disturbed)}`])
 
   const newest = grid.columns.at(-1)?.runs ?? []
   const lacking = grid.rows.filter(({ role, step, cells }) => {

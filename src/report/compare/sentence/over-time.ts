@@ -69,11 +69,13 @@ function changeClauses({ row, series, change, tone, isSure }: Found, runs: reado
 
   const share = shareOf(change)
   const verb = `${to > from ? 'rose' : 'fell'}${kind === 'drift' ? ' gradually' : ''}`
+  if (!isSure) return [[`Possibly ${word.toLowerCase()} ${when}`], ['', `: ${figureText(row)} ${verb}`]]
+
   const what = `: ${figureText(row)} ${verb}${share === null ? '' : ` by ${formatPercent(Math.abs(share))}`}`
   const start = changes[0] === change ? '' : ` (at first it was ${formatValue(changes[0]?.from ?? 0, unit)})`
   const levels = `, from ${formatValue(from, unit)} to ${withUnit(to, unit)}${start}`
 
-  return [[`${isSure ? word : `Possibly ${word.toLowerCase()}`} ${when}`], ['', what, what + levels]]
+  return [[`${word} ${when}`], ['', what, what + levels]]
 }
 
 /** Names a run for a sentence: the date of its start, and its shortened folder name in brackets. */
@@ -138,8 +140,8 @@ function withoutChange(grid: Grid, runs: readonly MeasuredRun[]): Sentence {
 /** Of the runs that didn't fail. */
 function rangeOf(row: GridRow, { columns }: Grid): { row: GridRow; count: number; factor: number; text: string }[] {
   const known = columns.flatMap(({ name, runs }, at) => {
-    const cell = row.cells[at]
-    return cell && runs.every(isSound) ? { name, value: cell.value } : []
+    const sample = row.samples[at]
+    return sample && runs.every(isSound) ? { name, value: sample.value } : []
   })
 
   const [low, ...others] = known.sort((a, b) => a.value - b.value)

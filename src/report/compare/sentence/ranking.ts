@@ -186,16 +186,18 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
 /** From this ratio on, a percentage is hard to read. */
 const FACTOR_MIN = 10
 
-/** "91 % faster", "possibly 30 % worse" or "140 times worse", from the side of the later column. */
+/** "91 % faster" or "140 times worse", from the side of the later column. A lead that isn't sure gets no figure: "possibly worse". */
 function changeText(lead: Lead): string {
   const { row, winner, loser, isSure } = lead
+  if (!isSure) return `possibly ${directionText(lead)}`
+
   const own = row.samples[Math.max(winner, loser)]?.value ?? 0
   const other = row.samples[Math.min(winner, loser)]?.value ?? 0
   const ratio = own / other
   const size = ratio >= FACTOR_MIN ? `${formatCount(Math.round(ratio))} times` : formatPercent(Math.abs(ratio - 1))
   const amount = other === 0 ? '' : `${size} `
 
-  return `${isSure ? '' : 'possibly '}${amount}${directionText(lead)}`
+  return amount + directionText(lead)
 }
 
 /** "faster" or "worse", from the side of the later column. */

@@ -88,10 +88,10 @@ export function openQuestionIn(rows: readonly GridRow[], columns: readonly numbe
   )
   if (first === undefined) return null
 
-  const { row, change, interval } = first
-  const range = interval === null ? 'but the runs are too few and too short' : `within ${intervalText(interval)}`
+  // Its change may be chance, so the sentence gives no figure.
+  const { row, interval } = first
   const question = `: can't tell for ${figureText(row)}`
-  const full = `${question} (${change === null ? 'up from 0' : formatChange(change)}, ${range})`
+  const full = `${question}, because the runs ${interval === null ? 'are too few and too short' : 'vary too much'}`
   if (row.role === 'headline') return { clauses: [['', question, full]], row }
 
   const hasHeadlines = rows.some(

@@ -6,7 +6,7 @@ import { sweepsOf } from '../../study/sweeps.ts'
 import type { Sweep } from '../../study/types.ts'
 import { typicalOf } from '../statistics.ts'
 import type { MeasuredRun } from './runs.ts'
-import type { MeasuredStep } from './steps.ts'
+import { calmest, type MeasuredStep } from './steps.ts'
 
 export interface RunGroup {
   readonly name: string
@@ -43,8 +43,15 @@ export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
   const runs = columns.flatMap((column) => column.runs)
   const steps = [...phasesOf(runs, columns).values()].flat().filter(({ headline }) => headline !== null)
 
+  const ofLoads = Map.groupBy(steps, ({ group, phase, suffix, load }) =>
+    JSON.stringify([group, phase, suffix, keyOf(load)]),
+  )
+  const counted = new Set([...ofLoads.values()].flatMap(calmest))
+
   return sweepsOf(
-    steps.map((step) => ({ ...step, phase: step.phase + step.suffix, metrics: step.measurements })),
+    steps
+      .filter((step) => counted.has(step))
+      .map((step) => ({ ...step, phase: step.phase + step.suffix, metrics: step.measurements })),
     typicalOf,
   )
 }

@@ -1,38 +1,32 @@
 /** One run in the table of measurements. It has no results of single agents, so thousands of runs fit into memory. Pure. */
 
 import { describeDamage, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
-import type { StageTotal } from '../../../results/mod.ts'
-import type { MeasuredRow } from '../../machines/rows.ts'
 import { warningTopics } from '../../warnings.ts'
-import { type Curve, curvesOf } from '../released-curves.ts'
 import type { ComparedRun } from '../types.ts'
 import { type Settings, settingsOf } from './settings.ts'
-import { type MeasuredStep, measuredSteps } from './steps.ts'
+import { type Logs, type MeasuredStep, measuredSteps } from './steps.ts'
 
 export interface MeasuredRun extends Pick<RunSummary, 'hash' | 'agents' | 'damaged'> {
   readonly about: ComparedRun
   readonly version: string
   readonly settings: Settings
   readonly steps: readonly MeasuredStep[]
-  readonly curves: readonly Curve[]
   /** Iterations that weren't a plain success, except for steps that broke the limit of their curve. */
   readonly troubled: readonly Pick<StageSummary, 'name' | 'outcome'>[]
   readonly causes: ReturnType<typeof warningTopics>
 }
 
 /** What a result folder has beside its summary. */
-export interface BesideSummary {
+export interface BesideSummary extends Logs {
   readonly folder?: string
-  readonly totals?: readonly StageTotal[] | undefined
   readonly plan?: Settings['plan'] | undefined
-  readonly machines?: readonly MeasuredRow[]
 }
 
 /**
  * Reduces a run's summary, and its rows over time and plan if given, to what comparisons need: its settings, measurements and troubles.
  */
 export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): MeasuredRun {
-  const { folder, totals = [], plan = null } = beside
+  const { folder, plan = null } = beside
   const { label, line, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const overloaded = answers.flatMap(({ points }) =>
     points.flatMap((one) => (one.outside || one.wasBusy ? one.sequences : [])),
@@ -54,8 +48,7 @@ export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): Me
     damaged,
     version: machines[0]?.version ?? '',
     settings: settingsOf(summary, plan),
-    steps: measuredSteps(summary, totals, beside.machines),
-    curves: curvesOf(summary),
+    steps: measuredSteps(summary, beside),
     troubled: stages.flatMap(({ name, sequence, outcome }) =>
       outcome === 'complete' || overloaded.includes(sequence) ? [] : { name, outcome },
     ),

@@ -18,13 +18,21 @@ import {
   trendInWords,
 } from '../../../criteria/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
-import { type Counting, countingOf, joinReadings, type StageTotal } from '../../../results/mod.ts'
+import {
+  type Counting,
+  countingOf,
+  interferenceIn,
+  joinReadings,
+  type PerfRow,
+  type StageTotal,
+} from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { countsInTotals } from '../../../work/operations.ts'
 import type { RateRange } from '../../../work/results/rate-range.ts'
 import type { Row } from '../../../work/results/rows.ts'
 import type { MeasuredRow } from '../../machines/rows.ts'
 import type { RowFigures } from '../../machines/types.ts'
+import { timedCount } from '../../percentiles.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints, loadInFlight } from '../../study/points.ts'
 import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
@@ -32,6 +40,8 @@ import { rangeOfOperation } from '../../timeline/rate-ranges.ts'
 import { slicesOf } from './slices.ts'
 
 export interface Measurement extends Reading {
+  /** The operations of all its iterations that have a latency. */
+  readonly count: number
   /** Its value in each iteration. */
   readonly repeats: readonly number[]
   /** Only of a single iteration: see `slicesOf`. */
@@ -59,6 +69,8 @@ export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps'
   readonly isOfLine: boolean
   /** It has a fixed rate, and no iteration fell behind that. */
   readonly hasReachedRate: boolean
+  /** How the client was disturbed: "agent-1 was stalled for 9 s". Null if it wasn't. */
+  readonly interference: string | null
   /** What each iteration says whose rate or latency didn't hold. */
   readonly rateChanges: readonly TrendWords[]
   readonly marks: Marks
@@ -81,6 +93,13 @@ export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps'
   readonly machines?: RowFigures | undefined
 }
 
+/** What a result folder says about the course of its iterations. */
+export interface Logs {
+  readonly totals?: readonly StageTotal[] | undefined
+  readonly machines?: readonly MeasuredRow[]
+  readonly perf?: readonly PerfRow[]
+}
+
 type Role = Pick<MeasuredStep, 'main' | 'headline' | 'expected'>
 
 const UNJUDGED = { main: [], headline: null, expected: null } as const
@@ -91,9 +110,9 @@ const UNJUDGED = { main: [], headline: null, expected: null } as const
  */
 export function measuredSteps(
   summary: RunSummary,
-  totals: readonly StageTotal[],
-  machines: readonly MeasuredRow[] = [],
+  { totals = [], machines = [], perf = [] }: Logs = {},
 ): MeasuredStep[] {
+  const interference = interferenceIn(summary, perf)
   const ofMachines = new Map(machines.map(({ sequences, figures }) => [sequences[0], figures]))
   const bySequence = new Map(totals.map((total) => [total.sequence, total]))
   const counts = new Map<string, number>()
@@ -111,6 +130,7 @@ export function measuredSteps(
       point,
       suffix,
       point.counted.flatMap((sequence) => bySequence.get(sequence) ?? []),
+      interference,
     )
     return steps.map((step) => (step.entry === null ? { ...step, machines: ofMachines.get(point.counted[0]) } : step))
   })
@@ -143,6 +163,7 @@ function stepsOfPoint(
   point: LoadedPoint,
   suffix: string,
   totals: readonly StageTotal[],
+  interference: ReadonlyMap<number, string>,
 ): MeasuredStep[] {
   const { part, steps, isWhole, isChosen, results, phase, load, inFlight, isLoadKnown, jobsFrom } = point
   const causes = results.flatMap((result) => result.causes)
@@ -166,12 +187,13 @@ function stepsOfPoint(
     jobsFrom,
     isOfLine: summary.outline.name === 'load',
     hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
+    interference: decidingSequences(point).flatMap((sequence) => interference.get(sequence) ?? [])[0] ?? null,
     rateChanges: causes.filter(({ code }) => rowOf(code)?.shown === 'with_figures').map(trendInWords),
     marks: marksOf(point),
     entry: null,
     concurrency: concurrencyOf(ofMain),
     operations: operationsOf(ofMain, results, totals),
-    measurements: measurementsOf(point.metrics, results, usableRows(results, totals)),
+    measurements: measurementsOf(point.metrics, ofMain, usableRows(results, totals)),
     counting: countingOf(summary),
     overTime: role.headline === null ? null : rateOverTime(totals[0]?.rows ?? []),
   }
@@ -190,6 +212,12 @@ function stepsOfPoint(
     }),
   )
   return [whole, ...entries]
+}
+
+/** Returns the iterations on which the figures of a point depend. Any step of a search may have changed its answer. */
+function decidingSequences(point: LoadedPoint): readonly number[] {
+  const steps = isFound(point) ? point.answer?.points.filter(({ part }) => part === point.part) : undefined
+  return (steps ?? [point]).flatMap(({ counted }) => counted)
 }
 
 /** An entry has the depth of its own load, if its stage has several. */
@@ -214,7 +242,7 @@ function measurementsOf(
     const repeats = results.flatMap(
       ({ metrics }) => metrics.find((one) => one.name === name && one.op === op)?.value ?? [],
     )
-    return { ...reading, repeats, slices: slicesOf(rows, op, name) }
+    return { ...reading, count: timedCount(results, op), repeats, slices: slicesOf(rows, op, name) }
   })
 }
 
@@ -258,4 +286,10 @@ function entriesIn(results: readonly StageSummary[]): Map<string, StageSummary[]
 /** Tells whether the step is a mixed workload: it has several operations that add up to its total. */
 export function isMix({ operations }: MeasuredStep): boolean {
   return [...operations.keys()].filter(countsInTotals).length > 1
+}
+
+/** Returns the measurements whose client wasn't disturbed, or all if there are no such measurements. */
+export function calmest<T extends Pick<MeasuredStep, 'interference'>>(all: readonly T[]): readonly T[] {
+  const calm = all.filter(({ interference }) => interference === null)
+  return calm.length > 0 ? calm : all
 }

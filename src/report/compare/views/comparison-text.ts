@@ -5,43 +5,34 @@ import { tableInMarkdown } from '../../markdown.ts'
 import type { Cell, ShownCell, ShownComparison, ShownGrid, Table } from '../../shown.ts'
 import { textColumns } from '../../tables.ts'
 import { joinBlocks, type TableOptions, tableLines, textLines, warningLines } from '../../terminal-text.ts'
-import type { Judgement } from '../regressions.ts'
 import type { Comparison } from '../types.ts'
 import { gridLines } from './grid-lines.ts'
-import { judgedGroups, shownComparison } from './shown-comparison.ts'
+import { shownComparison } from './shown-comparison.ts'
 
 /** Longer lists of settings and warnings are shortened. */
 const LINES_MAX = 12
 /** This many lines at the end of a terminal can be read without scrolling. */
 const LAST_LINES = 12
 
-/** Returns the terminal lines that say what `--fail-above` has found. `width`: columns of the terminal. Default: no limit. */
-export function judgementLines(judgement: Judgement, width = 0): string[] {
-  return judgedGroups(judgement).flatMap(({ title, items }) => listLines(title, items, width))
+function judgedLines({ judged }: ShownComparison, width = 0): string[] {
+  return judged.flatMap(({ title, items }) => listLines(title, items, width))
 }
 
 function listLines(title: string, items: readonly string[], width: number): string[] {
   return [...textLines({ text: title }, { width }), ...items.flatMap((text) => textLines({ text }, { width }, '   '))]
 }
 
-/**
- * Returns a comparison and its judgement as text for a terminal. The first sentence is repeated at the end if it would scroll out of sight.
- * `judgement`: null if nothing was to be judged.
- */
-export function comparisonInTerminal(
-  comparison: Comparison,
-  judgement: Judgement | null,
-  look: TableOptions = {},
-): string {
-  const shown = shownComparison(comparison, judgement, 'text')
-  const text = joinBlocks([...blocksOf(shown, look), judgement === null ? [] : judgementLines(judgement, look.width)])
+/** Returns a comparison as text for a terminal. The first sentence is repeated at the end if it would scroll out of sight. */
+export function comparisonInTerminal(comparison: Comparison, look: TableOptions = {}): string {
+  const shown = shownComparison(comparison, 'text')
+  const text = joinBlocks([...blocksOf(shown, look), judgedLines(shown, look.width)])
 
-  return joinBlocks([[text], text.split('\n').length > LAST_LINES ? sentenceLines(shown, look) : []])
+  return joinBlocks([[text], text.split('\n').length > LAST_LINES ? textLines(shown.sentence, look) : []])
 }
 
 function blocksOf(shown: ShownComparison, look: TableOptions): string[][] {
   return [
-    sentenceLines(shown, look),
+    textLines(shown.sentence, look),
     ...headBlocks(shown, look),
     gridLines(shown.grid, look),
     tableLines(shown.headlines, look),
@@ -63,10 +54,6 @@ function plainLines(texts: readonly string[], look: TableOptions): string[] {
   return texts.flatMap((text) => textLines({ text }, look))
 }
 
-function sentenceLines({ sentence }: ShownComparison, look: TableOptions): string[] {
-  return sentence === null ? [] : textLines(sentence, look)
-}
-
 function headBlocks({ columns, warnings, settings }: ShownComparison, look: TableOptions): string[][] {
   return [
     [...plainLines(columns, look), ...warningLines(shortened(warnings), look)],
@@ -79,13 +66,12 @@ function shortened(lines: readonly string[]): readonly string[] {
   return [...lines.slice(0, LINES_MAX), `${lines.length - LINES_MAX} more are on the page`]
 }
 
-/** Returns a comparison as Markdown, for a pull request. `judgement`: null if nothing was to be judged. */
-export function comparisonInMarkdown(comparison: Comparison, judgement: Judgement | null): string {
-  const shown = shownComparison(comparison, judgement, 'text')
-  const answer = joinBlocks([sentenceLines(shown, { width: 100 }), judgement === null ? [] : judgementLines(judgement)])
+/** Returns a comparison as Markdown, for a pull request. */
+export function comparisonInMarkdown(comparison: Comparison): string {
+  const shown = shownComparison(comparison, 'text')
 
   const blocks = [
-    answer === '' ? '' : codeBlock([answer]),
+    codeBlock([joinBlocks([textLines(shown.sentence, { width: 100 }), judgedLines(shown)])]),
     tableInMarkdown(shown.headlines),
     tableInMarkdown(flatTable(shown.grid)),
     shown.machines === null ? '' : tableInMarkdown(flatTable(shown.machines.grid)),

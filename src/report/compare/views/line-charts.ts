@@ -1,7 +1,6 @@
 /** The charts of a comparison, with a line for each group: each sweep, and each load over time and by percentile. Pure. */
 
 import { metricOf, PERCENTILE_METRICS } from '../../../criteria/mod.ts'
-import { usualChart } from '../../page/charts/sweep-view.ts'
 import type { Chart, ComparedCharts } from '../../shown.ts'
 import { shownSweeps } from '../../study/chart-figures.ts'
 import { loadOfChart } from '../../study/chart-load.ts'
@@ -34,11 +33,6 @@ export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): Co
   }
 }
 
-/** Returns the charts that are released in `--json`: the default view of each sweep, and the latencies by percentile. */
-export function usualCharts({ sweeps, percentiles }: ComparedCharts): Chart[] {
-  return [...sweeps.map(usualChart), ...percentiles]
-}
-
 function loadCaptionOf({ phase, inRuns }: MatchedStep, groups: readonly RunGroup[]): string {
   const steps = groups.flatMap(({ name, runs }) =>
     runs.flatMap((run) => inRuns.get(run) ?? []).map((step) => ({ ...step, group: name })),
@@ -64,8 +58,8 @@ function percentileChart({ step }: GridRow, groups: readonly RunGroup[]): Chart 
   const lines = groups.map(({ name, runs }) => ({
     label: name,
     points: metrics.flatMap((metric, x) => {
-      const y = sampleOf({ step, op: null, metric }, runs)?.value
-      return y ? { x, y, text: '', isStrong: false } : []
+      const { value: y, hasFewOps } = sampleOf({ step, op: null, metric }, runs) ?? {}
+      return y && !hasFewOps ? { x, y, text: '', isStrong: false } : []
     }),
   }))
 

@@ -1,54 +1,67 @@
 /** The tables and the sentences of a comparison, made once for the terminal, the page and Markdown. Pure. */
 
-import { inCapitals, VERDICTS } from '../../../criteria/mod.ts'
-import { formatDate, formatShare, plural } from '../../../shared/format.ts'
+import { inCapitals } from '../../../criteria/mod.ts'
+import { formatDate, formatShare, listed, plural } from '../../../shared/format.ts'
 import { clip } from '../../../shared/width.ts'
 import type { ShownComparison } from '../../shown.ts'
-import { type JudgedChange, type Judgement, verdictOfJudgement, withJudgement } from '../regressions.ts'
-import type { ComparedRun, ComparedTable, Comparison, TableColumn } from '../types.ts'
+import { includesZero } from '../difference.ts'
+import { intervalText } from '../sentence/words.ts'
+import type {
+  ChangeVerdict,
+  ComparedRun,
+  ComparedTable,
+  Comparison,
+  GateVerdict,
+  JudgedChange,
+  Judgement,
+  TableColumn,
+} from '../types.ts'
 import { drawnColumns } from './columns.ts'
-import { savedTable } from './saved-table.ts'
 import { shownComparedMachines } from './shown-machines.ts'
 import { barCharts, numbersOf, shownGrid } from './shown-table.ts'
 import { changeText, trendCharts, trendTable } from './shown-trend.ts'
 
-const ENDINGS = { passed: 'passed', doubtful: 'passed, with doubts', not_met: 'worse', failed: 'not judged' }
+const BADGES: Readonly<Record<GateVerdict, ShownComparison['verdict']>> = {
+  passed: { text: 'passed', mark: '✓', tone: 'good' },
+  doubtful: { text: 'passed, with doubts', mark: '!', tone: 'warning' },
+  unmeasured: { text: "couldn't measure", mark: '?', tone: 'warning' },
+  failed: { text: 'not judged', mark: '✗', tone: 'bad' },
+  not_met: { text: 'worse', mark: '✗', tone: 'bad' },
+}
 const VALUE_COLUMNS_MAX = 120
 
 /**
- * Turns a comparison into the sentences, tables and charts that the terminal, Markdown and the page lay out. `judgement`: null if nothing
- * was to be judged. Only the page has a column for each of many runs. `reports`: the URLs of the runs' reports.
+ * Turns a comparison into the sentences, tables and charts that the terminal, Markdown and the page lay out. Only the page has a column for
+ * each of many runs. `reports`: the URLs of the runs' reports.
  */
 export function shownComparison(
   comparison: Comparison,
-  judgement: Judgement | null = null,
   output: 'page' | 'text' = 'page',
   reports: ReadonlyMap<ComparedRun, string> = new Map(),
 ): ShownComparison {
-  const { runs, changes, warnings, trend, table = savedTable(comparison) } = withJudgement(comparison, judgement)
-  const { loads, ...charts } = comparison.drawn ?? { loads: {}, sweeps: [], overTime: [], percentiles: [] }
+  const { runs, warnings, trend, table, judgement } = comparison
+  const { loads, ...charts } = comparison.drawn
   const { columns } = table
   const drawn = output === 'page' ? [...columns.keys()] : drawnColumns(table.of, columns)
-  const verdict = judgement === null ? null : verdictOfJudgement(judgement)
 
   // Two runs are in the table of all figures.
-  const series = table.isOverTime && runs.length > 2 ? (trend?.series ?? []) : []
+  const series = runs.length > 2 ? trend.series : []
   const runsOf = (column: TableColumn): ComparedRun[] => column.runs.flatMap((at) => runs[at] ?? [])
   const barNames = columns.map((column) =>
     table.of === 'runs' ? `${column.name}: ${dateOf(runsOf(column)[0])}` : column.name,
   )
 
   return {
-    sentence: trend === undefined ? null : { text: trend.text, tone: trend.tone },
-    verdict: verdict && { text: ENDINGS[verdict], mark: VERDICTS[verdict].mark, tone: VERDICTS[verdict].tone },
-    judged: judgement === null ? [] : judgedGroups(judgement),
+    title: titleOf(comparison),
+    sentence: { text: trend.text, tone: trend.tone },
+    verdict: judgement === undefined ? null : BADGES[judgement.verdict],
+    judged: judgement === undefined ? [] : judgedLists(judgement),
     notes: [
       ...(drawn.length < columns.length
         ? [`The page and --csv also have the ${columns.length - drawn.length} runs between these two.`]
         : []),
       ...marksIn(table),
       ...table.notes,
-      ...(judgement !== null && runs.length > 2 ? [`--fail-above judges ${table.judged}.`] : []),
     ],
     columns: drawn
       .flatMap((at) => columns[at] ?? [])
@@ -61,15 +74,23 @@ export function shownComparison(
     ),
     lines: [...new Set(runs.flatMap(({ line }) => line ?? []))],
     warnings,
-    settings: table.settings.length === 0 ? changes : settingLines(table),
+    settings: settingLines(table),
     headlines: trendTable(series, runs),
     grid: shownGrid(table, drawn),
     numbers: numbersOf(table),
     machines: shownComparedMachines(comparison.machines ?? [], table, drawn),
     bars: barCharts(table, barNames, loads),
-    charts: [...trendCharts(series, runs, loads), ...(comparison.drawn === undefined ? table.charts : [])],
+    charts: trendCharts(series, runs, loads),
     ...charts,
   }
+}
+
+/** Names the groups, or the runs of one group by their label. */
+function titleOf({ runs, table }: Comparison): string {
+  if (table.of === 'groups') return `Comparison of ${listed(table.columns.map(({ name }) => name))}`
+
+  const label = runs[0]?.label
+  return `Comparison of ${plural(runs.length, 'run')}${label === undefined ? '' : ` of ${label}`}`
 }
 
 function dateOf(run: ComparedRun | undefined): string {
@@ -109,36 +130,35 @@ function settingLines({ settings }: ComparedTable): string[] {
   )
 }
 
-const CHANCES = {
-  worse: 'and by more than equal runs vary',
-  noise: 'but equal runs vary as much',
-  unknown: 'but there is too little data to say how much equal runs vary',
-} as const satisfies Readonly<Record<JudgedChange['verdict'], string>>
-
-/**
- * Returns what `--fail-above` has found as lists with titles: what is worse by more than the limit, whether that may be chance, and what
- * couldn't be judged.
- */
-export function judgedGroups({ limit, changes, unjudged = [] }: Judgement): ShownComparison['judged'] {
+/** Returns what `--fail-above` has found as lists with titles: what is worse, what may be chance, and what couldn't be measured or judged. */
+function judgedLists({ limit, changes, unjudged = [] }: Judgement): ShownComparison['judged'] {
   const share = formatShare(limit)
   if (changes.length + unjudged.length === 0) return [{ title: `Nothing is worse by more than ${share}.`, items: [] }]
 
-  const { failing = [], harmless = [] } = Object.groupBy(changes, ({ verdict }) =>
-    verdict === 'worse' ? 'failing' : 'harmless',
+  const titles: Readonly<Record<ChangeVerdict, string>> = {
+    worse: `Worse by more than ${share}:`,
+    disturbed: "Couldn't measure, because the client was disturbed. Repeat that run on an idle client:",
+    unsteady: "Couldn't measure, because a rate has halved but varies too much to be sure. Repeat the runs:",
+    few_operations: "Couldn't measure, because a percentile looks worse but has too few operations. Run longer:",
+    noise: `These may be worse by more than ${share}, but pass, because equal runs vary as much:`,
+    unknown: `These may be worse by more than ${share}, but pass, because the runs are too short to tell:`,
+  }
+  const lists = Map.groupBy(changes, ({ verdict, mayBeOfFormat }) =>
+    mayBeOfFormat && verdict === 'unknown'
+      ? 'These pass unchecked, because the result formats count them differently. Repeat the older run:'
+      : titles[verdict],
   )
-  const groups = Map.groupBy([...failing, ...harmless], ({ verdict, change, noise, mayBeOfFormat }) => {
-    if (mayBeOfFormat) return 'Measured in both, but the result formats count this differently. Repeat the older run'
-
-    // Half the rate is worse whatever the noise is.
-    const isWithoutNoise = noise === undefined || Math.abs(change ?? 0) <= noise
-    return `Worse by more than ${share}${verdict === 'worse' && isWithoutNoise ? '' : `, ${CHANCES[verdict]}`}`
-  })
   return [
-    ...[...groups].map(([title, own]) => ({
-      title: `${title}:`,
-      items: own.map(({ stage, op, name, change }) => `${stage}, ${op}: ${name} ${changeText(change)}`),
-    })),
-    ...(harmless.length === 0 ? [] : [{ title: 'A list with a "but" doesn\'t fail the comparison.', items: [] }]),
+    ...[...lists].map(([title, own]) => ({ title, items: [...new Set(own.map(judgedText))] })),
     ...(unjudged.length === 0 ? [] : [{ title: 'Not judged, so the comparison fails:', items: unjudged }]),
   ]
+}
+
+/** Like a cell of the table, it only gives the interval of a change that may be chance. */
+function judgedText({ stage, op, name, change, interval, verdict, interference }: JudgedChange): string {
+  if (interference !== undefined) return `${stage}: ${interference}`
+
+  const figure = `${stage}, ${op}: ${name}`
+  if (verdict === 'few_operations') return figure
+  return `${figure} ${interval !== null && includesZero(interval) ? intervalText(interval) : changeText(change)}`
 }

@@ -3,6 +3,7 @@
 import { LISTING_METRICS, metricOf } from '../../../criteria/mod.ts'
 import { formatChange, formatMeasured, plural } from '../../../shared/format.ts'
 import type { BarChart, ComparedCharts, ShownCell, ShownGrid, Tone } from '../../shown.ts'
+import { includesZero } from '../difference.ts'
 import { intervalText, titleOf, withUnit } from '../sentence/words.ts'
 import type { ComparedTable, Difference, Finding, Source, TableCell, TableRow } from '../types.ts'
 import { drawnColumns, MARKS, STATES } from './columns.ts'
@@ -26,7 +27,7 @@ export function shownGrid(table: ComparedTable, columns: readonly number[]): Sho
   return {
     columns: columns.map((at) => table.columns[at]?.name ?? ''),
     rows: table.rows.map((row) => ({
-      stage: row.title ?? row.stage,
+      stage: row.title,
       op: row.op,
       figure: row.name,
       cells: columns.map((at) => shownCell(row, at, marks[at] ?? '')),
@@ -38,6 +39,8 @@ function shownCell({ cells, metric, unit, role }: TableRow, at: number, mark: st
   const cell = cells[at]
   const blank = { change: '', interval: '', answer: '' }
   if (!cell) return { ...blank, value: LISTING_METRICS.includes(metric) ? 'unknown' : '-' }
+
+  if (cell.hasFewOps) return { ...blank, value: '-', answer: at > 0 ? 'too few ops' : '' }
 
   const { difference } = cell
   const value = formatMeasured(cell.value, unit) + (cell.hasPassed ? '' : mark)
@@ -55,7 +58,7 @@ function shownCell({ cells, metric, unit, role }: TableRow, at: number, mark: st
 /** A change whose interval contains 0 may be chance. The interval says how large it can be. */
 function changeText({ change, interval }: Difference): string {
   if (change === null) return 'from 0'
-  return interval !== null && interval.low <= 0 && interval.high >= 0 ? '' : formatChange(change)
+  return includesZero(interval) ? '' : formatChange(change)
 }
 
 /** A difference that is only possible gets no colour. */
@@ -130,7 +133,7 @@ function barChart(
   names: readonly string[],
 ): Omit<BarChart, 'load'> {
   const bars = columns.map(({ state }, at) => {
-    const cell = row.cells[at]
+    const cell = row.cells[at]?.hasFewOps ? null : row.cells[at]
     const { change, answer, tone } = shownCell(row, at, '')
 
     return {

@@ -2,15 +2,17 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { judge, judgementLines, verdictOfJudgement } from '../../../src/report/mod.ts'
+import { comparisonInTerminal } from '../../../src/report/mod.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
 import { statsOf, type Work } from '../../results/samples.ts'
 import { compareRuns } from './two-runs.ts'
 
 function judged(base: RunSummary, other: RunSummary) {
-  const judgement = judge(compareRuns(base, other), 0.1)
-  const changes = judgement.changes.map(({ stage, op, name, verdict }) => `${stage} ${op} ${name}: ${verdict}`)
-  return { verdict: verdictOfJudgement(judgement), changes, text: judgementLines(judgement).join('\n') }
+  const comparison = compareRuns(base, other, { failAbove: 0.1 })
+  const changes = comparison.judgement?.changes.map(
+    ({ stage, op, name, verdict }) => `${stage} ${op} ${name}: ${verdict}`,
+  )
+  return { verdict: comparison.judgement?.verdict, changes: changes ?? [], text: comparisonInTerminal(comparison) }
 }
 
 const ratesOf = (keys: string, rates: readonly number[]) =>
