@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { schemas } from '../../src/barrier/mod.ts'
+import { BOTTLENECK_CAUSES } from '../../src/criteria/causes/bottlenecks.ts'
 import {
   absenceSchema,
   agentSchema,
@@ -112,7 +113,8 @@ const DIRECTIONS = {
 export function causesTable(): string {
   const rows = Object.entries(CAUSES).map(([code, row]) => ({ code, ...row }))
   const ofChecks = rows.filter(({ result }) => result !== undefined)
-  const others = rows.filter(({ result }) => result === undefined)
+  // Results have bottlenecks only under the stable codes of findings and diagnoses.
+  const others = rows.filter(({ code, result }) => result === undefined && !Object.hasOwn(BOTTLENECK_CAUSES, code))
 
   const bySubject = [...Map.groupBy(ofChecks, subjectOf)].sort(([a], [b]) => Number(a > b) - Number(a < b))
   const sections = [

@@ -141,5 +141,4 @@ export type Unit = z.infer<typeof unitSchema>
 export type Reading = z.infer<typeof readingSchema>
 export type StageDiagnostic = z.infer<typeof diagnosticSchema>
 export type AnswerPoint = z.infer<typeof pointSchema>
-export type PeakLimit = NonNullable<AnswerPoint['limitedBy']>
 export type Answer = z.infer<typeof answerSchema>

@@ -54,6 +54,7 @@ const endpoint = z.object({
   bytes: number,
   errors: number,
   retries: number.optional(),
+  minUs: number.optional(),
   ...times.partial().shape,
 })
 
@@ -97,6 +98,7 @@ const measured = {
     .describe(
       'fraction of the time that lanes waited for Paceline to issue their next operation; not part of any latency',
     ),
+  syncMs: number.optional().describe('with `sync: end`, the mean time that a lane waited for its last sync'),
   laneOpsMin: number.optional().describe('lowest and highest number of operations of any lane'),
   laneOpsMax: number.optional().describe('lowest and highest number of operations of any lane'),
   lagMs: number.optional().describe('longest delay of an operation after its intended start'),

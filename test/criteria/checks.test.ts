@@ -1,6 +1,7 @@
 /** How causes are joined into checks, and checks into the verdict. */
 
 import { expect, it } from 'vitest'
+import { BOTTLENECK_CAUSES } from '../../src/criteria/causes/bottlenecks.ts'
 import { CLIENT_CAUSES } from '../../src/criteria/causes/client.ts'
 import { HOST_CAUSES } from '../../src/criteria/causes/hosts.ts'
 import { LIMIT_CAUSES } from '../../src/criteria/causes/limits.ts'
@@ -86,6 +87,7 @@ it('no part of the table hides a row of another', () => {
   const parts = [
     IO_CAUSES,
     KIND_CAUSES,
+    BOTTLENECK_CAUSES,
     CLIENT_CAUSES,
     HOST_CAUSES,
     LIMIT_CAUSES,

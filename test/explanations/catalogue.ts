@@ -14,7 +14,10 @@ export interface Explanation {
   readonly taken?: readonly Proof[]
 }
 
-const WORDS = 'report/finding/words.ts'
+const WORDS = 'criteria/causes/bottlenecks.ts'
+const OF_CLIENTS = 'criteria/causes/client.ts'
+const OF_HOSTS = 'criteria/causes/hosts.ts'
+const LINES = 'report/finding/words.ts'
 /** Not a suite itself: findings.medium.test.ts runs each of its families. */
 const GENERATED = 'explanations/planted.ts'
 
@@ -49,7 +52,7 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/fixed-rates.long', 'stops at a lower concurrency or rate']],
   },
   {
-    sentence: [WORDS, 'Use more hosts, or stop other programs', 'Raise the CPU limit', 'Allow more of them'],
+    sentence: [OF_CLIENTS, 'Use more hosts, or stop other programs', 'Raise the CPU limit', 'Allow more of them'],
     planted: [GENERATED, "the clients' CPUs"],
     lookAlike: [GENERATED, 'busy parts with room, and few slots'],
     taken: [
@@ -59,7 +62,7 @@ export const CATALOGUE: readonly Explanation[] = [
     ],
   },
   {
-    sentence: [WORDS, 'a busy thread of'],
+    sentence: [OF_CLIENTS, 'a busy thread of', 'Use more jobs or agents'],
     planted: [GENERATED, "the clients' threads"],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
     taken: [
@@ -69,13 +72,13 @@ export const CATALOGUE: readonly Explanation[] = [
     ],
   },
   {
-    sentence: [WORDS, 'Use more hosts or faster links'],
+    sentence: [OF_HOSTS, 'Use more hosts or faster links'],
     planted: [GENERATED, "the clients' links"],
     lookAlike: [GENERATED, 'busy parts with room, and few slots'],
     taken: [['hosts/findings.alone', 'and a faster one helps']],
   },
   {
-    sentence: [WORDS, 'the rate still grew with', 'Raise concurrency'],
+    sentence: [WORDS, 'the rate still grew with', 'Use more agents'],
     planted: [GENERATED, 'too little depth'],
     lookAlike: [GENERATED, 'slots that fill between the last two steps'],
     taken: [
@@ -84,7 +87,18 @@ export const CATALOGUE: readonly Explanation[] = [
     ],
   },
   {
-    sentence: [WORDS, 'a slow host', 'a slow endpoint'],
+    sentence: [LINES, 'Raise concurrency'],
+    planted: [GENERATED, 'too little depth'],
+    lookAlike: [GENERATED, 'slots that fill between the last two steps'],
+    taken: [['explanations/sweeps.timed', 'are advised on a storage with free slots, and then reach more']],
+  },
+  {
+    sentence: [LINES, 'Most of the time'],
+    planted: ['explanations/long-steps', 'names the step that took most of the time'],
+    lookAlike: ['explanations/long-steps', 'says nothing'],
+  },
+  {
+    sentence: [OF_HOSTS, 'a slow host', 'a slow endpoint'],
     planted: [GENERATED, 'a slow host'],
     lookAlike: [GENERATED, 'a slow client, because it gets less of a full link'],
   },
@@ -107,7 +121,7 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/sweeps.timed', "says that more depth won't help, and it doesn't"]],
   },
   {
-    sentence: [WORDS, 'delivered the rest'],
+    sentence: [LINES, 'delivered the rest'],
     planted: ['report/machines/rows', 'reads that no disk delivered'],
     lookAlike: ['report/machines/rows', 'blame no cache for data with'],
   },
@@ -178,35 +192,35 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: ['io/engine/measuring.timed', 'are empty if lanes were busy with the storage'],
   },
   {
-    sentence: ['criteria/causes/client.ts', 'suspended or starved of CPU'],
+    sentence: [OF_CLIENTS, 'suspended or starved of CPU'],
     planted: ['io/engine/measuring.timed', 'name an agent that was stalled'],
     lookAlike: ['io/engine/measuring.timed', 'are empty if lanes were busy with the storage'],
   },
   {
-    sentence: ['criteria/causes/client.ts', 'held the client back for'],
+    sentence: [OF_CLIENTS, 'held the client back for'],
     planted: ['explanations/client.long', 'an agent with a quota'],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
     taken: [['explanations/client.long', 'an agent with a quota']],
   },
   {
-    sentence: ['criteria/causes/client.ts', "The client's CPUs were saturated"],
+    sentence: [OF_CLIENTS, "The client's CPUs were saturated"],
     planted: ['explanations/client.long', 'saturated CPUs are relieved by more hosts'],
     lookAlike: ['results/checks/evidence', 'a fixed rate on a saturated host'],
     taken: [['explanations/client.long', 'saturated CPUs are relieved by more hosts']],
   },
   {
-    sentence: ['criteria/causes/client.ts', 'had no time to spare there'],
+    sentence: [OF_CLIENTS, 'had no time to spare there'],
     planted: ['explanations/client.long', 'an agent on one of eight CPUs'],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
     taken: [['explanations/client.long', 'an agent on one of eight CPUs']],
   },
   {
-    sentence: ['criteria/causes/client.ts', "The client's lanes spent only"],
+    sentence: [OF_CLIENTS, "The client's lanes spent only"],
     planted: ['explanations/figures.medium', 'idle lanes are told as a limit of the client'],
     lookAlike: ['explanations/figures.medium', 'idle lanes are told as a limit of the client'],
   },
   {
-    sentence: ['criteria/causes/client.ts', 'A thread of the client was busy', 'so the storage may be faster'],
+    sentence: [OF_CLIENTS, 'A thread of the client was busy', 'so the storage may be faster'],
     planted: ['explanations/client.long', 'is relieved by more threads'],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
   },
@@ -217,7 +231,7 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/client.long', 'lanes that ran out of work early']],
   },
   {
-    sentence: ['criteria/causes/hosts.ts', 'The link of {agents} was full'],
+    sentence: [OF_HOSTS, 'The link of {agents} was full'],
     planted: ['results/checks/hosts/links-and-endpoints', 'is named if the load fills it'],
     lookAlike: ['results/checks/hosts/links-and-endpoints', 'or if other programs fill it'],
   },
@@ -237,96 +251,96 @@ export const CATALOGUE: readonly Explanation[] = [
 
   // Diagnoses
   {
-    sentence: ['results/diagnosis/sentences.ts', 'is limited by its CPU quota'],
-    planted: ['explanations/figures.medium', 'is limited by its CPU quota'],
-    lookAlike: ['explanations/figures.medium', 'is limited by its CPU quota'],
+    sentence: [OF_CLIENTS, 'the CPU quota of'],
+    planted: ['explanations/figures.medium', 'the CPU quota of'],
+    lookAlike: ['explanations/figures.medium', 'the CPU quota of'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'is short of CPU time'],
-    planted: ['explanations/figures.medium', 'is short of CPU time'],
-    lookAlike: ['explanations/figures.medium', 'is short of CPU time'],
+    sentence: [OF_CLIENTS, 'the CPUs of'],
+    planted: ['explanations/figures.medium', 'the CPUs of'],
+    lookAlike: ['explanations/figures.medium', 'the CPUs of'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'is full with'],
+    sentence: [OF_HOSTS, 'is full with'],
     planted: ['explanations/figures.medium', 'is full with'],
     lookAlike: ['explanations/figures.medium', 'is full with'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'Check its cable'],
+    sentence: [WORDS, 'Check its cable'],
     planted: ['explanations/figures.medium', 'Check its cable'],
     lookAlike: ['explanations/figures.medium', 'Check its cable'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'although it has CPU time to spare'],
+    sentence: [WORDS, 'although it has CPU time to spare'],
     planted: ['explanations/figures.medium', 'although it has CPU time to spare'],
     lookAlike: ['explanations/figures.medium', 'although it has CPU time to spare'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'times as slow as the other endpoints'],
+    sentence: [OF_HOSTS, 'times as slow as the other endpoints'],
     planted: ['explanations/figures.medium', 'times as slow as the other endpoints'],
     lookAlike: ['explanations/figures.medium', 'times as slow as the other endpoints'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'its other endpoints are fine'],
+    sentence: [OF_HOSTS, 'its other endpoints are fine'],
     planted: ['explanations/figures.medium', 'its other endpoints are fine'],
     lookAlike: ['explanations/figures.medium', 'its other endpoints are fine'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'or a network that all hosts share, ends there'],
-    planted: ['explanations/figures.medium', 'or a network that all hosts share, ends there'],
-    lookAlike: ['explanations/figures.medium', 'or a network that all hosts share, ends there'],
+    sentence: [WORDS, 'the load of its servers, disks and uplinks'],
+    planted: ['explanations/figures.medium', 'the load of its servers, disks and uplinks'],
+    lookAlike: ['explanations/figures.medium', 'the load of its servers, disks and uplinks'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'The storage ends there'],
-    planted: ['explanations/figures.medium', 'The storage ends there'],
-    lookAlike: ['explanations/figures.medium', 'The storage ends there'],
+    sentence: [WORDS, 'share the link of one machine'],
+    planted: ['explanations/figures.medium', 'share the link of one machine'],
+    lookAlike: ['explanations/figures.medium', 'share the link of one machine'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'may have been short of CPU time'],
+    sentence: [WORDS, 'may have been short of CPU time'],
     planted: ['explanations/figures.medium', 'may have been short of CPU time'],
     lookAlike: ['explanations/figures.medium', 'may have been short of CPU time'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'Add hosts or raise --concurrency'],
+    sentence: [WORDS, 'Add hosts or raise --concurrency'],
     planted: ['explanations/figures.medium', 'Add hosts or raise --concurrency'],
     lookAlike: ['explanations/figures.medium', 'Add hosts or raise --concurrency'],
     taken: [['explanations/peaks.long', 'whose rates add up gets more']],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'may be close to its limit'],
+    sentence: [WORDS, 'may be close to its limit'],
     planted: ['explanations/figures.medium', 'may be close to its limit'],
     lookAlike: ['explanations/figures.medium', 'may be close to its limit'],
     taken: [['explanations/peaks.long', 'that is unsure finds the limit']],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'with three or more --hosts'],
+    sentence: [WORDS, 'with three or more --hosts'],
     planted: ['explanations/figures.medium', 'with three or more --hosts'],
     lookAlike: ['explanations/figures.medium', 'with three or more --hosts'],
     taken: [['explanations/peaks.long', 'that is unsure finds the limit']],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'with three or more hosts'],
+    sentence: [WORDS, 'with three or more hosts'],
     planted: ['explanations/figures.medium', 'with three or more hosts'],
     lookAlike: ['explanations/figures.medium', 'with three or more hosts'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'with a third host'],
+    sentence: [WORDS, 'with a third host'],
     planted: ['explanations/figures.medium', 'with a third host'],
     lookAlike: ['explanations/figures.medium', 'with a third host'],
     taken: [['hosts/diagnose.alone', 'the advised third host can']],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'with one agent on each host'],
+    sentence: [WORDS, 'with one agent on each host'],
     planted: ['explanations/figures.medium', 'with one agent on each host'],
     lookAlike: ['explanations/figures.medium', 'with one agent on each host'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'more of the faster hosts'],
+    sentence: [WORDS, 'more of the faster hosts'],
     planted: ['explanations/figures.medium', 'more of the faster hosts'],
     lookAlike: ['explanations/figures.medium', 'more of the faster hosts'],
   },
   {
-    sentence: ['results/diagnosis/sentences.ts', 'these and a few healthy hosts'],
+    sentence: [WORDS, 'these and a few healthy hosts'],
     planted: ['explanations/figures.medium', 'these and a few healthy hosts'],
     lookAlike: ['explanations/figures.medium', 'these and a few healthy hosts'],
   },

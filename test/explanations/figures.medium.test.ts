@@ -142,15 +142,15 @@ describe('a diagnosis', () => {
   const told = (world: World): string => JSON.stringify(diagnose({ noise: 0.01, ...world }, 1))
 
   it.each<[words: string, planted: World, lookAlike: World]>([
-    ['is limited by its CPU quota', quota, cpu],
-    ['is short of CPU time', cpu, { ...link, all: { busy: 1 } }],
+    ['the CPU quota of', quota, cpu],
+    ['the CPUs of', cpu, { ...link, all: { busy: 1 } }],
     ['is full with', fullLinks, { all: { most: 112, speedMbps: 10_000 } }],
     ['Check its cable', { odd: { h2: { times: 3.5, loss: 0.05 } } }, { odd: { h2: { loss: 0.05 } } }],
     ['although it has CPU time to spare', link, { odd: { h2: { ...slow, busy: null } } }],
     ['times as slow as the other endpoints', endpoint, path],
     ['its other endpoints are fine', path, endpoint],
-    ['or a network that all hosts share, ends there', shared, { ...shared, all: { busy: 1 } }],
-    ['The storage ends there', here, fullHere],
+    ['the load of its servers, disks and uplinks', shared, { ...shared, all: { busy: 1 } }],
+    ['share the link of one machine', here, fullHere],
     ['may have been short of CPU time', fullHere, here],
     ['Add hosts or raise --concurrency', {}, fullLinks],
     ['may be close to its limit', { most: 2.2 * HEALTHY }, { most: 2.2 * HEALTHY, all: { busy: 1 } }],

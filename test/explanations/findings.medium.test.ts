@@ -131,8 +131,24 @@ it("a slow agent isn't a slow host if all agents share one host", () => {
   expect(findingsInJson({ ...summary, machines })).toMatchObject([{ limits: [{ code: 'unknown' }] }])
 })
 
+it('counters that show cached stats are a fact beside the limit', () => {
+  const cacheWith = (sentStats: number | null) =>
+    findingsInJson(measure(plant({ ...ONE_STEP, readsServers: false, sentStats }, new Dice(1)))[0])[0]?.cache
+  expect([0.02, 1, null].map(cacheWith)).toEqual([{ of: 'clients' }, null, null])
+})
+
+it("a file system's type doesn't rule out the network", () => {
+  const [summary] = measure(plant({ ...SWEEP, most: { slots: 900 }, isOnDisk: true }, new Dice(1)))
+  const storage = [{ agents: summary.agents, uri: '', fileSystem: 'ext4', device: '', mountPoint: '', createdBy: null }]
+
+  expect(overviewOf({ ...summary, storage }).findings.map(({ text }) => text)).toEqual([
+    "Limit: the storage, or the network to it. More depth won't help.",
+  ])
+})
+
 it('a full link of the clients has no second line', () => {
-  expect(shown({ ...ONE_STEP, most: { clientLink: 357.63 } }).terminal.match(/link of/g)).toHaveLength(1)
+  for (const world of [ONE_STEP, SWEEP])
+    expect(shown({ ...world, most: { clientLink: 357.63 } }).terminal.match(/link of/g)).toHaveLength(1)
 })
 
 it('stages with the same finding share a line, which has the lowest of their figures', () => {
@@ -142,7 +158,7 @@ it('stages with the same finding share a line, which has the lowest of their fig
   const [summary, machines] = measure({ ...one, yaml })
 
   const percents = findingsInJson(summary, machines?.evidence).flatMap(({ limits }) =>
-    limits.flatMap((limit) => ('percent' in limit ? limit.percent : [])),
+    limits.flatMap((limit) => ('percent' in limit ? Number(limit.percent) : [])),
   )
   expect(new Set(percents).size).toBe(2)
   expect(overviewOf(summary, false, machines).findings.map(({ text }) => text)).toEqual([

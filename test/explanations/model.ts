@@ -38,6 +38,14 @@ export interface World {
   /** The host h2, or the endpoint gw2, takes this many times as long. */
   readonly slowHost?: number
   readonly slowEndpoint?: number
+  /** Three equal gateways serve one request at a time, so their queues wander. Only for one host. */
+  readonly hasEqualGateways?: true
+  /** The target is ext4, so no connection shows whether the client's link leads to it. */
+  readonly isOnDisk?: true
+  /** A backup fills the clients' links, which have this many times the speed of the load. The load doesn't use them. */
+  readonly backup?: number
+  /** The load is stats on NFS, and this share of them reaches the server. Null: on ext4, which has no counters for that. */
+  readonly sentStats?: number | null
   /** The share of the reads that the disks deliver. Default: all. */
   readonly fromDisks?: number
   /** What looks like a limit, and is none. A core polls, or another program fills a link, also without the load. */
@@ -100,14 +108,25 @@ export function measure({ yaml, works, agents, servers }: Planted): [RunSummary,
   return [summary, shownMachines(machines.rows(Object.keys(servers ?? {})))]
 }
 
-function planOf({ depths, fixedRate, hosts, bytes, slowEndpoint }: World): string {
+function planOf({
+  depths,
+  fixedRate,
+  hosts,
+  bytes,
+  slowEndpoint,
+  hasEqualGateways,
+  isOnDisk,
+  sentStats,
+}: World): string {
   const lanes = depths.length === 1 ? `concurrency: ${depths}` : `steps: { concurrency: [${depths}] }`
   const rate = fixedRate === undefined ? '' : `, io_rate: ${Math.round(fixedRate / hosts)}`
-  const target = slowEndpoint ? `${GATEWAYS[0]}\nmulti_endpoint: { endpoints: [${GATEWAYS}] }` : 's3://bench/'
+  const only = !isOnDisk && sentStats === undefined ? 's3://bench/' : 'file:///mnt/bench/'
+  const target =
+    slowEndpoint || hasEqualGateways ? `${GATEWAYS[0]}\nmulti_endpoint: { endpoints: [${GATEWAYS}] }` : only
 
   return `target: ${target}
 prepare: { ensure_objects: [{ base_uri: data/, count: 1000, size: ${bytes} }] }
-workload: [{ op: get, path: 'data/*' }]
+workload: [{ op: ${sentStats === undefined ? 'get' : 'stat'}, path: 'data/*' }]
 stages: [{ name: prepare, type: prepare }, { name: get, type: execute, duration: ${SECONDS}s, ${lanes}${rate} }]
 `
 }
@@ -137,7 +156,9 @@ function flowOf(world: World, lanes: number, mostOf: (part: Part) => number, dic
 }
 
 function workOf(world: World, name: string, flow: Flow, mostOf: (part: Part) => number, dice: Dice): Work {
-  const { hosts, bytes, fixedRate, slowHost = 1 } = world
+  const { hosts, fixedRate, slowHost = 1, isOnDisk, sentStats } = world
+  const op = sentStats === undefined ? 'get' : 'stat'
+  const bytes = op === 'get' ? world.bytes : 0
   const { lanes, used } = flow
   const share = (name === 'h2' ? 1 / slowHost : 1) / (hosts - 1 + 1 / slowHost)
   const perSecond = flow.rate * share * dice.between(0.99, 1.01)
@@ -152,9 +173,10 @@ function workOf(world: World, name: string, flow: Flow, mostOf: (part: Part) => 
   const isThrottled = used('quota') > 0.9
 
   const result: Partial<StageResult> = {
-    ...resultOfLoads(SECONDS, [{ op: 'get', perSecond, medianUs: meanUs / SKEW + (lags ? 2e6 : 0), bytes }]),
+    ...resultOfLoads(SECONDS, [{ op, perSecond, medianUs: meanUs / SKEW + (lags ? 2e6 : 0), bytes }]),
     ...diagnosedWith(causes),
-    ...endpointsOf(world, perSecond, meanUs),
+    ...endpointsOf(world, flow.lanes, perSecond, meanUs, dice),
+    ...(sentStats != null && { traffic: trafficOfStats(name, sentStats * perSecond) }),
     measuring: {
       ...plainResult({ startedAt: 0, endedAt: 1 }).measuring,
       lanes,
@@ -170,27 +192,64 @@ function workOf(world: World, name: string, flow: Flow, mostOf: (part: Part) => 
     reach: {
       ...({ on: 'objects', reads: 'direct', syncs: 'each', fileSystems: [] } as const),
       ...{ inMemory: null, missingMount: null, hollowFile: null },
+      ...(isOnDisk && ({ on: 'files', fileSystems: ['ext4'] } as const)),
+      ...(op === 'stat' &&
+        ({ on: 'files', reads: 'cached', fileSystems: [sentStats === null ? 'ext4' : 'nfs4'] } as const)),
     },
     network: {
       ...{ interface: 'eth0', id: name, receivedPackets: null, sentPackets: null },
       ...{ retransmitted: 0, outOfOrder: 0, dropped: 0, sentBytes: 1e6 },
-      speedMbps: world.decoy === 'no link speeds' ? null : Math.round((8 * bytes * mostOf('clientLink')) / hosts / 1e6),
+      speedMbps:
+        world.decoy === 'no link speeds' ? null : Math.round((8 * world.bytes * mostOf('clientLink')) / hosts / 1e6),
       receivedBytes: Math.round(perSecond * bytes * SECONDS),
+      ...(isOnDisk && { isAssumed: true }),
+      ...(world.backup !== undefined && backupOf(world)),
     },
   }
   return { seconds: SECONDS, result }
 }
 
-function endpointsOf({ slowEndpoint, bytes }: World, perSecond: number, meanUs: number): Partial<StageResult> {
-  if (slowEndpoint === undefined) return {}
+function trafficOfStats(id: string, perSecond: number): NonNullable<StageResult['traffic']> {
+  const requests = { stat: Math.round(perSecond * SECONDS), list: 0, setattr: 0, folders: 0 }
+  return { devices: [{ id, read: 0, written: 0, requests }], ownRead: null }
+}
+
+function backupOf(world: World): { speedMbps: number; receivedBytes: number } {
+  const times = world.backup ?? 0
+  const speedMbps = Math.ceil((8 * times * world.bytes * highestRate(world)) / world.hosts / 1e6)
+  return { speedMbps, receivedBytes: Math.round((0.97 * speedMbps * 1e6 * SECONDS) / 8) }
+}
+
+function endpointsOf(world: World, lanes: number, perSecond: number, meanUs: number, dice: Dice): Partial<StageResult> {
+  const { slowEndpoint = 1, hasEqualGateways, bytes } = world
+  if (slowEndpoint === 1 && !hasEqualGateways) return {}
 
   const ops = Math.round((perSecond * SECONDS) / GATEWAYS.length)
+  const times = hasEqualGateways
+    ? queuedTimes(lanes, ops, dice)
+    : GATEWAYS.map((_, at) => Array.from({ length: ops }, () => (at === 1 ? slowEndpoint : 1) * dice.spread(0.75, 1.5)))
+  const nsOfUnit = (1000 * meanUs * ops * GATEWAYS.length) / sum(times.flat())
+
   const endpoints = GATEWAYS.map((uri, at) => {
-    const ns = Math.round((1000 * meanUs * (at === 1 ? slowEndpoint : 1) * 3) / (2 + slowEndpoint))
-    const { totalNs, histogram } = statsOf('get', Array(ops).fill(ns))
+    const { totalNs, histogram } = statsOf('get', times[at]?.map((time) => Math.round(time * nsOfUnit)) ?? [])
     return { uri, ops, bytes: ops * bytes, errors: 0, times: { totalNs, histogram } }
   })
   return { endpoints, hasEndpointsAlike: true }
+}
+
+/** Returns the latencies at each gateway, if lanes use them in turns for a mix of slow and quick requests. */
+function queuedTimes(lanes: number, ops: number, dice: Dice): number[][] {
+  const gateways = GATEWAYS.map(() => ({ freeAt: 0, times: [] as number[] }))
+  const all = Array.from({ length: lanes }, (_, turn) => ({ turn, freeAt: 0 }))
+
+  for (let sent = 0; sent < ops * gateways.length; sent++) {
+    const lane = all.reduce((a, b) => (b.freeAt < a.freeAt ? b : a))
+    const gateway = gateways[lane.turn++ % gateways.length] as (typeof gateways)[number]
+    gateway.freeAt = Math.max(gateway.freeAt, lane.freeAt) + (dice.between(0, 1) < 0.6 ? 50 : 1)
+    gateway.times.push(gateway.freeAt - lane.freeAt)
+    lane.freeAt = gateway.freeAt
+  }
+  return gateways.map(({ times }) => times)
 }
 
 /** One second of a server. `flow`: undefined while no step runs. */

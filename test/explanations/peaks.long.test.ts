@@ -77,7 +77,7 @@ describe('a diagnosis', () => {
     expect((await diagnose(1, 2, bucket)).printed).toContain('with three or more --hosts')
     expect((await diagnose(2, 2, bucket)).printed).toContain('may be close to its limit')
 
-    expect((await diagnose(4, 2, bucket)).printed).toContain('The storage ends there')
-    expect((await diagnose(2, 8, bucket)).printed).toContain('The storage ends there')
+    expect((await diagnose(4, 2, bucket)).printed).toContain('share the link of one machine')
+    expect((await diagnose(2, 8, bucket)).printed).toContain('share the link of one machine')
   })
 })

@@ -1,14 +1,13 @@
 /** Families of made-up runs. Each plants some limits, or something that only looks like one. */
 
-import type { Limit } from '../../src/results/mod.ts'
 import type { Dice } from '../results/figures/generated-loads.ts'
 import { highestRate, type Part, unhinderedRate, type World } from './model.ts'
 
 export interface Family {
-  /** The limits that a finding should name. */
-  readonly truth: readonly Limit['code'][]
+  /** The codes of the limits that a finding should name. */
+  readonly truth: readonly string[]
   /** What else is true, if less exact. */
-  readonly alsoTrue?: readonly Limit['code'][]
+  readonly alsoTrue?: readonly string[]
   /** The evidence can't tell, so "unknown" is the right answer too. */
   readonly mayBeUnknown?: true
   make(dice: Dice): World
@@ -59,6 +58,12 @@ const weak =
     withWeak(healthy(dice), dice, parts)
 const slots = (dice: Dice): World => withWeak(healthy(dice, true), dice, ['slots'])
 const crowd = (dice: Dice): World => ({ ...healthy(dice, false), hosts: dice.oneOf([3, 4, 6]) })
+const stats = (dice: Dice, sentStats: number | null): World => ({ ...slots(dice), sentStats, readsServers: false })
+const gateways = (dice: Dice): World => ({
+  ...{ hosts: 1, bytes: 2 ** 20, ms: 10, depths: [dice.oneOf([12, 24, 48])], readsServers: false },
+  most: { slots: dice.spread(30, 150) },
+  hasEqualGateways: true,
+})
 const DECOYS = ['polling core', 'backup', 'virtual link', 'idle slow disk'] as const
 const COUNTED: readonly Part[] = ['clientCpu', 'clientLink', 'serverCpu', 'serverLink', 'core']
 
@@ -140,8 +145,35 @@ export const FAMILIES: Readonly<Record<string, Family>> = {
       [`a ${decoy}, and few slots`, { truth: ['storage'], make: (dice) => ({ ...slots(dice), decoy }) }],
     ]),
   ),
+  'a local file system on a network device, whose link is full': {
+    truth: ['client_link'],
+    make: (dice) => ({ ...weak('clientLink')(dice), isOnDisk: true }),
+  },
+  'a local file system on a network device, with few slots': {
+    truth: ['storage'],
+    make: (dice) => ({ ...slots(dice), isOnDisk: true }),
+  },
+  "a local disk with few slots, beside a full link that isn't ours": {
+    truth: ['storage'],
+    make: (dice) => ({
+      ...slots(dice),
+      isOnDisk: true,
+      backup: dice.oneOf([dice.spread(0.05, 0.8), dice.spread(1.4, 10)]),
+    }),
+  },
+  'equal full gateways, in a sweep': {
+    truth: ['storage'],
+    make: (dice) => ({ ...gateways(dice), depths: [12, 48] }),
+  },
+  'stats that reach a server with few slots': { truth: ['storage'], make: (dice) => stats(dice, 1) },
 
   // The evidence can't tell
+  'equal full gateways, in one step': { truth: ['storage'], mayBeUnknown: true, make: gateways },
+  "cached stats that wait for a lock in the client's kernel": {
+    truth: [],
+    mayBeUnknown: true,
+    make: (dice) => stats(dice, dice.oneOf([0, 0.02, 0.3, null])),
+  },
   'one step with few slots': {
     truth: ['storage'],
     mayBeUnknown: true,

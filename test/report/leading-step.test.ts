@@ -1,8 +1,11 @@
 /** A sweep leads with its fastest step, and only shows a knee where the rate has levelled off. */
 
 import { expect, it } from 'vitest'
+import { summarySchema } from '../../src/criteria/mod.ts'
 import { answersOfRun, overviewOf, renderTable, reportOf } from '../../src/report/mod.ts'
+import { curveOf, measurementsOf } from '../../src/results/mod.ts'
 import { causeOf, diagnosedWith } from '../../src/work/results/causes.ts'
+import { samplesOf } from '../released/results/samples.ts'
 import { type Iteration, stagedRun } from './made-up-reports.ts'
 
 const DEPTHS = 'steps: { concurrency: [1, 8, 64] }'
@@ -91,4 +94,21 @@ it('gives each size its own fastest depth and its own knee', () => {
     ['3.13 MiB/s', undefined],
     ['3.91 MiB/s', '3.52 MiB/s at concurrency 8, block_size 8KiB'],
   ])
+})
+
+it('marks the fastest step in summary.json, beside the knee that is judged', () => {
+  const [answer] = stagedRun(DEPTHS, curve(100, 800, 1000)).summary.answers
+  expect(answer?.points.map(({ isChosen, isFastest = false }) => [isChosen, isFastest])).toEqual([
+    [false, false],
+    [true, false],
+    [false, true],
+  ])
+})
+
+it('names the judged and the fastest step of a released result, which has no such mark', () => {
+  const summary = summarySchema.parse(JSON.parse(samplesOf('e5441bd4').knee?.['summary.json'] ?? ''))
+  const { judged, fastest, leading, knee } = curveOf(measurementsOf(summary).filter(({ answer }) => answer !== null))
+
+  // The last step is 45 % faster than the stored knee, so the rate hasn't levelled off there.
+  expect([judged, fastest, leading, knee].map((step) => step?.steps[0]?.value)).toEqual(['2', '64', '64', undefined])
 })

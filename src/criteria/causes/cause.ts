@@ -16,6 +16,8 @@ export interface Cause extends IterationCause, Pick<Check, 'limit' | 'value' | '
   readonly check?: string
   /** Names of the iterations that it is about. Default: its whole stage. */
   readonly iterations?: readonly string[]
+  /** Only of a bottleneck: the endpoints that it is about, or the other servers and disks of which the same is true. */
+  readonly places?: readonly string[]
 }
 
 type About = Partial<Omit<Cause, 'code' | 'values' | 'agents' | 'excuse'>> & { readonly agents?: readonly string[] }

@@ -2,6 +2,7 @@
 
 import { type CauseRows, fillIn } from '../../work/results/cause-row.ts'
 import { IO_CAUSES } from '../../work/results/causes.ts'
+import { ALONE } from './bottlenecks.ts'
 import { rowsAbout } from './cause.ts'
 
 const client = rowsAbout('client_had_room')
@@ -19,6 +20,11 @@ function ofThreads(what: string) {
   return { ...client.broken, direction: 'worse', when: what, text } as const
 }
 
+function ofCpus(sign: string, what: string, advice: string) {
+  const measured = `It ${ALONE}`
+  return { finding: { code: 'client_cpu', sign }, diagnosis: 'host', peak: 'client', what, measured, advice } as const
+}
+
 export const CLIENT_CAUSES = {
   NO_OPERATION_WAITED: {
     ...client.held,
@@ -32,21 +38,40 @@ export const CLIENT_CAUSES = {
     when: 'A CPU quota held the client back',
     text: ({ quota, percent }: { quota: number | undefined; percent: number }) =>
       `${quota === undefined ? 'A CPU quota' : `A quota of ${quota} CPU`} held the client back for ${percent} % of the time, ${FASTER}`,
+    bottleneck: ofCpus(
+      'quota',
+      'the CPU quota of {clients}{quota}',
+      'Raise the CPU limit of the pod, container or service',
+    ),
   },
   CLIENT_SATURATED: {
     ...client.broken,
     direction: 'worse',
     when: "The client's CPUs were saturated",
     text: `The client's CPUs were saturated, ${FASTER}`,
+    bottleneck: ofCpus('busy', 'the CPUs of {clients}', 'Use more hosts, or stop other programs'),
   },
   CLIENT_CONFINED: {
     ...client.broken,
     direction: 'worse',
     when: "The client may use only {cpus} of the host's {hostCpus} CPUs, and saturated them",
     text: `The client may use only {cpus} of {hostCpus:CPU}, and had no time to spare there, ${FASTER}`,
+    bottleneck: ofCpus('pinned', 'the CPUs of {clients}', 'Allow more of them (taskset, cpuset, --cpus-per-task)'),
   },
   CLIENT_LANES_IDLE: ofThreads("The client's lanes spent only {percent} % of their time in operations"),
-  CLIENT_THREAD_BUSY: ofThreads('A thread of the client was busy for {percent} % of the time'),
+  CLIENT_THREAD_BUSY: {
+    ...ofThreads('A thread of the client was busy for {percent} % of the time'),
+    bottleneck: {
+      finding: { code: 'client_thread' },
+      peak: 'client',
+      what: 'a busy thread of {clients}',
+      // `spreadOver`: what brings more threads.
+      advice: ({ spreadOver }) => {
+        if (spreadOver === 'threads') return 'Raise {threads}'
+        return spreadOver === 'jobs' ? 'Use more jobs or agents' : 'Use more agents'
+      },
+    },
+  },
   // Only an acceptance record has it.
   LOAD_MAY_BE_LIGHTER: {
     ...client.broken,

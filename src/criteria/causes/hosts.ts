@@ -48,6 +48,12 @@ export const HOST_CAUSES = {
     tells: 'slow',
     merge: { worstBy: 'percent' },
     shown: 'as_answer',
+    bottleneck: {
+      finding: { code: 'slow_host' },
+      peak: 'client',
+      what: '{agentCount:a slow host|slow hosts} ({agents})',
+      advice: '"paceline diagnose" tells whether CPUs or links are the cause',
+    },
   },
   SLOW_AGENT_LATENCY: {
     severity: 'warning',
@@ -63,30 +69,64 @@ export const HOST_CAUSES = {
     when: 'The p50 of {endpoint} was {ms} ms, against {usualMs} ms at the other endpoints',
     text: '{endpoint} was slower than the other endpoints: its p50 was {ms} ms instead of {usualMs} ms',
     shown: 'as_answer',
+    bottleneck: {
+      finding: { code: 'slow_endpoint' },
+      diagnosis: 'endpoint',
+      peak: 'storage',
+      what: '{placeCount:a slow endpoint|slow endpoints} ({places})',
+      measured:
+        'It is {factor} times as slow as the other endpoints, for every host: {own} of {loads} instead of {usual}',
+      advice: 'Check that server, and the route to it',
+    },
   },
   ENDPOINT_FAILED: {
     severity: 'warning',
     when: '{percent} % of the I/O attempts at {endpoint} failed, while those at other endpoints succeeded',
     text: '{percent} % of the attempts at {endpoint} failed while other endpoints worked',
     shown: 'as_answer',
+    bottleneck: {
+      diagnosis: 'endpoint',
+      measured: '{share} of the attempts at {places} failed, while other endpoints worked{error}',
+      advice: 'Check that server and its log',
+    },
   },
   SLOW_PATH: {
     severity: 'warning',
     when: '{endpoint} was slow only for {agents}: its p50 was {ms} ms instead of {usualMs} ms',
     text: 'Only for {agents}, {endpoint} was slower than the other endpoints: its p50 was {ms} ms instead of {usualMs} ms',
     shown: 'as_answer',
+    bottleneck: {
+      finding: { code: 'slow_endpoint' },
+      diagnosis: 'path',
+      peak: 'storage',
+      what: '{placeCount:a slow endpoint|slow endpoints} ({places}, only for {agents})',
+      measured:
+        '{agents} gets {own} of {loads} through it, where the other hosts get {usual}; its other endpoints are fine',
+      advice: 'Check the route between the two, such as one link of a bond',
+    },
   },
   PATH_FAILED: {
     severity: 'warning',
     when: '{endpoint} failed only for {agents}, in {percent} % of their I/O attempts',
     text: '{percent} % of the attempts of {agents} at {endpoint} failed while other agents and endpoints worked',
     shown: 'as_answer',
+    bottleneck: {
+      diagnosis: 'path',
+      measured:
+        '{share} of the attempts of {agents} at {places} failed, while other hosts and its other endpoints worked{error}',
+      advice: 'Check the route and any firewall between the two',
+    },
   },
   HOST_FAILED: {
     severity: 'warning',
     when: '{percent} % of the I/O attempts of {agents} failed, while those of other agents succeeded',
     text: '{percent} % of the attempts of {agents} failed while other agents worked',
     shown: 'as_answer',
+    bottleneck: {
+      diagnosis: 'host',
+      measured: '{share} of the attempts of {agents} failed, while other hosts worked{error}',
+      advice: 'Check its mounts, credentials, clock and link',
+    },
   },
   LINK_FULL: {
     severity: 'warning',
@@ -94,5 +134,13 @@ export const HOST_CAUSES = {
     text: 'The link of {agents} was full: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
     explainedBy: ['client_link'],
     shown: 'as_answer',
+    bottleneck: {
+      finding: { code: 'client_link' },
+      diagnosis: 'link',
+      peak: 'client',
+      what: 'the link of {clients} ({device}, {gbps} Gb/s)',
+      measured: 'It is full with {own} of {loads}',
+      advice: 'Use more hosts or faster links',
+    },
   },
 } as const satisfies CauseRows

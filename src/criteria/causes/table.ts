@@ -1,10 +1,18 @@
 /** The one table of causes. `CauseRow` in src/work/results/cause-row.ts explains the keys of a row. Pure. */
 
 import { listed } from '../../shared/format.ts'
-import type { CauseRow, CauseRows } from '../../work/results/cause-row.ts'
+import {
+  type BottleneckRow,
+  type CauseRow,
+  type CauseRows,
+  type CauseValues,
+  fillIn,
+  knownValues,
+} from '../../work/results/cause-row.ts'
 import { IO_CAUSES } from '../../work/results/causes.ts'
 import type { Check } from '../check-schema.ts'
 import { KIND_CAUSES } from '../kinds/table.ts'
+import { BOTTLENECK_CAUSES } from './bottlenecks.ts'
 import {
   type Cause,
   type CauseMaker,
@@ -30,6 +38,7 @@ const ROWS = {
   ...STORAGE_CAUSES,
   ...CLIENT_CAUSES,
   ...HOST_CAUSES,
+  ...BOTTLENECK_CAUSES,
   ...LIMIT_CAUSES,
   ...PUT_CAUSES,
   ...REMOVAL_CAUSES,
@@ -67,4 +76,39 @@ export function sentenceOf(cause: Cause, who: Who = listed(cause.agents)): Sente
 /** Returns the message of a cause: its sentence, followed by its advice. */
 export function describeCause(cause: Cause): string {
   return withAdvice(sentenceOf(cause))
+}
+
+export type BottleneckCode = {
+  [Code in keyof typeof ROWS]: (typeof ROWS)[Code] extends { bottleneck: object } ? Code : never
+}[keyof typeof ROWS]
+
+/** States a cause as the limit of a load. Values that are undefined are left out. */
+export function bottleneckOf(
+  code: BottleneckCode,
+  values: Readonly<Record<string, string | number | undefined>> = {},
+  { agents = [], places = [] }: { readonly agents?: readonly string[]; readonly places?: readonly string[] } = {},
+): Cause {
+  return { code, agents: [...agents], places, values: knownValues(values) }
+}
+
+/** Returns the words of a bottleneck, each empty if its row lacks them. `terms`: more values, such as the names of the user's settings. */
+export function bottleneckWords(
+  { code, agents, places = [], values }: Cause,
+  terms: CauseValues = {},
+): Record<'what' | 'measured' | 'advice', string> {
+  const { what, measured, advice } = rowOf(code)?.bottleneck ?? {}
+  const words = {
+    agents: listed(agents),
+    clients: listed(agents),
+    agentCount: agents.length,
+    places: listed(places),
+    placeCount: places.length,
+    likewise: places.length === 0 ? '' : `; likewise ${listed(places)}`,
+    ...terms,
+    ...values,
+  }
+  const fill = (template: BottleneckRow['what'] = ''): string =>
+    fillIn(typeof template === 'string' ? template : template(values), words)
+
+  return { what: fill(what), measured: fill(measured), advice: fill(advice) }
 }

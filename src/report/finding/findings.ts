@@ -1,6 +1,16 @@
 /** Sorts the measurements of a run into stages and sweeps, and gets the finding of each. Pure. */
 
-import { isMeasurement, LANES, LOADS, type RunSummary, stageOfPass, turnsIn, withoutParts } from '../../criteria/mod.ts'
+import {
+  type Cause,
+  isMeasurement,
+  LANES,
+  LOADS,
+  type RunSummary,
+  rowOf,
+  stageOfPass,
+  turnsIn,
+  withoutParts,
+} from '../../criteria/mod.ts'
 import { curveOf, type Finding, findingOf, type ServerEvidence, type Step } from '../../results/mod.ts'
 import { partInWords } from '../study/load-words.ts'
 import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
@@ -14,6 +24,8 @@ export interface StageFinding extends Finding {
   readonly stage: string
   /** False for a test of failover, for example, which doesn't ask how fast the storage is. */
   readonly isAboutSpeed: boolean
+  /** The iterations of all steps of its sweep. */
+  readonly swept: readonly number[]
 }
 
 /** Returns one finding for each measured stage, and for each size or other kind of load in it. `servers`: empty without `--servers`. */
@@ -34,7 +46,8 @@ export function findingsOf(summary: RunSummary, servers: readonly ServerEvidence
 
         const words = varying.flatMap((part) => wordsOf(part, own[0]?.load[part]))
         const stage = [phase, ...words].join(' ')
-        return [{ stage, isAboutSpeed: own.every(isAboutSpeed), ...findingOf([first, ...others]) }]
+        const swept = own.flatMap(({ sequences }) => sequences)
+        return [{ stage, swept, isAboutSpeed: own.every(isAboutSpeed), ...findingOf([first, ...others]) }]
       })
     },
   )
@@ -42,16 +55,29 @@ export function findingsOf(summary: RunSummary, servers: readonly ServerEvidence
 }
 
 /** Returns the findings as `--json` has them. */
-export function findingsInJson(
-  summary: RunSummary,
-  servers?: readonly ServerEvidence[],
-): (Finding & { stage: string })[] {
+export function findingsInJson(summary: RunSummary, servers?: readonly ServerEvidence[]) {
   return findingsOf(summary, servers).map(({ stage, sequences, limits, cache }) => ({
     stage,
     sequences,
-    limits,
+    limits: limits.map(limitInJson),
     cache,
   }))
+}
+
+/** The values of a cause are texts and numbers, and the released form also has lists, booleans and null. */
+function limitInJson({ code: cause, agents, places = [], values }: Cause): { code: string; [value: string]: unknown } {
+  const { code = `${values.code}`, ...sign } = rowOf(cause)?.bottleneck?.finding ?? {}
+
+  if (code === 'fixed_rate') return { code, hasQueued: values.hasQueued === 1, hasRoom: values.hasRoom === 1 }
+  if (code === 'slow_endpoint') return { code, endpoints: places, agents }
+  if (code === 'unknown') return { code, next: values.next ?? null }
+  return {
+    code,
+    ...(agents.length > 0 && { agents }),
+    ...sign,
+    ...values,
+    ...(places.length > 0 && { others: places }),
+  }
 }
 
 /** A cleanup has an answer if the plan does nothing else, but it measures nothing. */
@@ -91,8 +117,10 @@ function besideDiagnosis(findings: readonly StageFinding[], { bottlenecks = [] }
 
   return LOADS.filter((load) => !addsUp(load)).flatMap((load) => {
     const finding = findings.find(({ stage }) => stage === stageOfPass(load, 'together-again'))
-    const limits = finding?.limits.filter((limit) => 'server' in limit) ?? []
+    const limits = finding?.limits.filter(({ values }) => values.server !== undefined) ?? []
     // Its data is small on purpose, so caches always answer.
-    return finding === undefined || limits.length === 0 ? [] : { ...finding, stage: load, limits, cache: null }
+    return finding === undefined || limits.length === 0
+      ? []
+      : { ...finding, stage: load, limits, cache: null, longStep: null }
   })
 }

@@ -126,11 +126,32 @@ function ofNames(stage: StageSummary, op: string, evidence: CacheEvidence): Caus
   return causeOf(evidence.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
 }
 
+/** Tells whether the counters of NFS or SMB show that the operations `op` have reached the server. */
+export function wereSent(op: string, stage: StageSummary): boolean {
+  return (stage.fromServer?.[op] ?? 0) >= REACHED_MIN && !sharesRequests(stage, op)
+}
+
+/** Tells whether those counters show that the clients have answered most operations of an iteration themselves. */
+export function wereNamesCached(stage: StageSummary): boolean {
+  const cached = sum(CACHEABLE_OPS, (op) => (1 - (stage.fromServer?.[op] ?? 1)) * countOf(stage, op))
+  return 2 * cached > sum(stage.ops, ({ count }) => count)
+}
+
+/** Tells whether most operations of an iteration were on names that the kernel may have cached: neither the plan nor counters rule it out. */
+export function mayBeCachedNames(stage: StageSummary): boolean {
+  const unproven = CACHEABLE_OPS.filter((op) => !wereSent(op, stage))
+  const cacheable = sum(stage.agents, (agent) => {
+    const skipsCache = (op: string): boolean => agent.touches?.some((one) => one.op === op && one.skipsCache) === true
+    return agent.reach?.on === 'files' ? sum(unproven, (op) => (skipsCache(op) ? 0 : countOf(agent, op))) : 0
+  })
+  return 2 * cacheable > sum(stage.ops, ({ count }) => count)
+}
+
 /**
  * Tells whether the file server's count of requests for `op` may include those of the iteration's other operations. Each operation that
  * opens or looks up a name may send the same requests as a stat.
  */
-export function sharesRequests({ ops }: StageSummary, op: string): boolean {
+function sharesRequests({ ops }: StageSummary, op: string): boolean {
   return op === 'stat' && ops.some((one) => one.op !== op && one.count > 0 && !traitsOf(one.op)?.isOnBlocks)
 }
 

@@ -1,7 +1,7 @@
 /** Makes the answer of a diagnosis from what the judge of hosts and endpoints has confirmed for each load. Pure. */
 
 import { endpointNames } from '../../criteria/endpoint-names.ts'
-import { type Bottleneck, isCulprit, type LoadName, type RunSummary } from '../../criteria/mod.ts'
+import { isCulprit, type LoadName, type RunSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { covers, iterationsWithLag, LAG, type Suspect } from '../checks/hosts/compare.ts'
 import { FAILED_SHARE_MIN, type Failing, failedShare } from '../checks/hosts/failing.ts'
@@ -10,14 +10,14 @@ import { type Judgement, judgeLoad } from '../checks/hosts/judge.ts'
 import { groupsOf, type HostSample } from '../checks/hosts/load-iterations.ts'
 import type { SlowEndpoint } from '../checks/hosts/slow-endpoints.ts'
 import { memoryCauses } from '../checks/reached-storage.ts'
-import { CAUSE_OF, countMachines, type Finding, type Machines } from './findings.ts'
+import { countMachines, type Diagnosed, isDoubt, type Machines, stableCauseOf } from './findings.ts'
 import { cpuOf } from './host-evidence.ts'
 import { findingOfScaling } from './scaling.ts'
-import { sentenceOf } from './sentences.ts'
+import { entryOf } from './sentences.ts'
 import { lostIn, medianSpeed, type Trial, totalSpeed, trialsIn } from './trials.ts'
 import { findingsOfHosts } from './why-slow.ts'
 
-interface LoadFinding extends Finding {
+interface LoadFinding extends Diagnosed {
   readonly load: LoadName
 }
 
@@ -38,18 +38,20 @@ export function bottlenecksOf(
   )
 
   const uris = run.outline.targets ?? []
+  const shortNames = endpointNames(uris)
   const bottlenecks = groupsOf(worthTelling(findings), subjectOf).map((same) => {
     const loads = same.map(({ load }) => load)
-    return entryOf(same[0], loads, uris)
+    const endpoints = (same[0].endpoints ?? []).map((uri) => shortNames[uris.indexOf(uri)] ?? uri)
+    return entryOf({ ...same[0], endpoints }, loads)
   })
 
   const lost = lostIn(run)
-  if (lost.length > 0) bottlenecks.push(entryOf({ reason: 'lost', agents: lost }, [], uris))
+  if (lost.length > 0) bottlenecks.push(entryOf({ reason: 'lost', agents: lost }, []))
   return { bottlenecks }
 }
 
-const blames = ({ reason }: Finding): boolean => isCulprit({ cause: CAUSE_OF[reason] })
-const namesIn = ({ agents = [], endpoints = [] }: Finding): string[] => [...agents, ...endpoints]
+const blames = ({ reason }: Diagnosed): boolean => isCulprit({ cause: stableCauseOf(reason) })
+const namesIn = ({ agents = [], endpoints = [] }: Diagnosed): string[] => [...agents, ...endpoints]
 
 function worthTelling(findings: readonly LoadFinding[]): LoadFinding[] {
   const culprits = findings.filter(blames)
@@ -58,7 +60,7 @@ function worthTelling(findings: readonly LoadFinding[]): LoadFinding[] {
   const others = findings.filter((one) => {
     if (blames(one)) return false
     // "Add hosts" is no advice while a host or an endpoint may hold another load back.
-    if (one.reason === 'clients') return findings.every((other) => namesIn(other).length === 0)
+    if (one.reason === 'RATES_ADD_UP') return findings.every((other) => namesIn(other).length === 0)
     // Another load has answered this doubt.
     if (one.reason === 'pathUnsure') return !namesIn(one).some((name) => blamed.has(name))
     return namesIn(one).length === 0 || namesIn(one).some((name) => !blamed.has(name))
@@ -67,17 +69,9 @@ function worthTelling(findings: readonly LoadFinding[]): LoadFinding[] {
 }
 
 /** Findings of several loads make one entry if this is the same. */
-function subjectOf({ reason, agents, endpoints }: Finding): string {
-  const isToldApart = CAUSE_OF[reason] === 'unknown' || reason.endsWith('Fails')
-  return JSON.stringify([isToldApart ? reason : CAUSE_OF[reason], agents, endpoints])
-}
-
-function entryOf(finding: Finding, loads: LoadName[], uris: readonly string[]): Bottleneck {
-  const shortNames = endpointNames(uris)
-  const endpoints = (finding.endpoints ?? []).map((uri) => shortNames[uris.indexOf(uri)] ?? uri)
-  const text = sentenceOf({ ...finding, endpoints }, loads)
-
-  return { cause: CAUSE_OF[finding.reason], agents: finding.agents ?? [], endpoints, loads, text }
+function subjectOf({ reason, agents, endpoints }: Diagnosed): string {
+  const isToldApart = isDoubt(reason) || reason.endsWith('_FAILED')
+  return JSON.stringify([isToldApart ? reason : stableCauseOf(reason), agents, endpoints])
 }
 
 /** `allFailing`: the culprits of errors in all loads. */
@@ -86,7 +80,7 @@ function findingsOfLoad(
   judgement: Judgement,
   allFailing: readonly Suspect[],
   machines: Machines,
-): Finding[] {
+): Diagnosed[] {
   const failing = judgement.failing.filter(({ isConfirmed }) => isConfirmed)
   const ofErrors = failing.map(findingOfFailing)
 
@@ -107,11 +101,11 @@ function findingsOfLoad(
   return found.length > 0 ? found : [findingOfScaling(trial, machines)]
 }
 
-function namesOf({ agent, endpoint }: Suspect): Pick<Finding, 'agents' | 'endpoints'> {
+function namesOf({ agent, endpoint }: Suspect): Pick<Diagnosed, 'agents' | 'endpoints'> {
   return { agents: agent === null ? [] : [agent], endpoints: endpoint === null ? [] : [endpoint] }
 }
 
-function findingOfFailing(failing: Failing): Finding {
+function findingOfFailing(failing: Failing): Diagnosed {
   const { agent, endpoint, attempts } = failing
 
   // In the iteration in which it has the largest part of all errors, the most frequent error is its own.
@@ -122,8 +116,8 @@ function findingOfFailing(failing: Failing): Finding {
   const error = iterations.sort((a, b) => b.part - a.part)[0]?.failures.reasons[0]
   const facts = { ...namesOf(failing), share: failedShare(attempts), error }
 
-  if (endpoint === null) return { reason: 'hostFails', ...facts }
-  return { reason: agent === null ? 'endpointFails' : 'pathFails', ...facts }
+  if (endpoint === null) return { reason: 'HOST_FAILED', ...facts }
+  return { reason: agent === null ? 'ENDPOINT_FAILED' : 'PATH_FAILED', ...facts }
 }
 
 /** Whether a host failed in an iteration, or over 1 % of its operations did, and these culprits don't explain that. */
@@ -149,9 +143,9 @@ function findingOfEndpoint(
   culprits: readonly Suspect[],
   { through }: Trial,
   machines: Machines,
-): Finding | null {
+): Diagnosed | null {
   const { agent, measurements, isConfirmed } = suspect
-  const unsure: Finding = { reason: agent === null ? 'endpointUnsure' : 'pathUnsure', ...namesOf(suspect) }
+  const unsure: Diagnosed = { reason: agent === null ? 'endpointUnsure' : 'pathUnsure', ...namesOf(suspect) }
   if (!isConfirmed) return iterationsWithLag(measurements, LAG.suspect) >= 2 ? unsure : null
 
   const ownTurn = measurements.find(({ isOwnTurn }) => isOwnTurn)?.iteration.samples ?? []
@@ -160,7 +154,7 @@ function findingOfEndpoint(
 
   if (agent !== null) {
     const own = totalSpeed(ownTurn.filter(({ name }) => name === agent))
-    return { reason: 'path', ...namesOf(suspect), own, usual: medianSpeed(ownTurn.filter(isHealthy)) }
+    return { reason: 'SLOW_PATH', ...namesOf(suspect), own, usual: medianSpeed(ownTurn.filter(isHealthy)) }
   }
 
   // A slow endpoint leaves CPU time to spare in its turn. Agents on one full machine slow each other down at random.
@@ -168,11 +162,11 @@ function findingOfEndpoint(
 
   const own = totalSpeed(ownTurn)
   const usual = medianSpeed([...through.values()].filter((samples) => samples.some(isHealthy)).map(totalSpeed))
-  return { reason: 'endpoint', ...namesOf(suspect), own, usual, factor: usual.rate / own.rate }
+  return { reason: 'SLOW_ENDPOINT', ...namesOf(suspect), own, usual, factor: usual.rate / own.rate }
 }
 
 /** Links that were full both times when all hosts worked, even if all hosts are alike. `blamed`: hosts that have their cause. */
-function findingsOfLinks(fullLinks: readonly FullLink[], { together }: Trial, blamed: readonly string[]): Finding[] {
+function findingsOfLinks(fullLinks: readonly FullLink[], { together }: Trial, blamed: readonly string[]): Diagnosed[] {
   const [first = [], last = []] = together.map((samples) =>
     fullLinks.filter(({ iteration }) => iteration.samples === samples),
   )
@@ -181,7 +175,7 @@ function findingsOfLinks(fullLinks: readonly FullLink[], { together }: Trial, bl
     .filter(({ samples }) => !samples.some(({ name }) => blamed.includes(name)))
 
   return groupsOf(twice, ({ network }) => network.speedMbps).map((links) => ({
-    reason: 'fullLink',
+    reason: 'LINK_FULL',
     agents: links.flatMap(({ samples }) => samples.map(({ name }) => name)),
     own: medianSpeed(links.map(({ samples }) => totalSpeed(samples))),
     sample: links[0].samples[0],

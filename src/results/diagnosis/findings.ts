@@ -1,49 +1,26 @@
 /** What a diagnosis can find, as data. Pure. */
 
-import type { Bottleneck } from '../../criteria/mod.ts'
+import { type Bottleneck, type BottleneckCode, type Doubt, rowOf } from '../../criteria/mod.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import type { Speed } from './trials.ts'
 
-/** Each reason has one `cause` in summary.json, and one sentence. */
-export const CAUSE_OF = {
-  quota: 'host',
-  cpu: 'host',
-  hostFails: 'host',
-  fullLink: 'link',
-  loss: 'link',
-  link: 'link',
-  endpoint: 'endpoint',
-  endpointFails: 'endpoint',
-  path: 'path',
-  pathFails: 'path',
-  shared: 'shared',
-  sharedHere: 'shared',
-  clients: 'clients',
-  unconfirmed: 'unknown',
-  hostUnsure: 'unknown',
-  lossUnsure: 'unknown',
-  endpointUnsure: 'unknown',
-  pathUnsure: 'unknown',
-  cpuUnsure: 'unknown',
-  twoHosts: 'unknown',
-  oneMachine: 'unknown',
-  ownDisk: 'unknown',
-  ownServer: 'unknown',
-  faster: 'unknown',
-  oneHost: 'unknown',
-  cpusFull: 'unknown',
-  between: 'unknown',
-  varies: 'unknown',
-  errors: 'unknown',
-  cache: 'unknown',
-  nothing: 'unknown',
-  lost: 'unknown',
-} as const satisfies Readonly<Record<string, Bottleneck['cause']>>
+/** The code of a bottleneck, or why none can be named. */
+export type Reason = BottleneckCode | Doubt
 
-export type Reason = keyof typeof CAUSE_OF
+/** Tells whether a reason only says why the bottleneck is unknown. */
+export function isDoubt(reason: Reason): reason is Doubt {
+  return rowOf(reason) === undefined
+}
 
-export interface Finding {
+/** Returns the `cause` that summary.json has for a reason. */
+export function stableCauseOf(reason: Reason): Bottleneck['cause'] {
+  return rowOf(reason)?.bottleneck?.diagnosis ?? 'unknown'
+}
+
+export interface Diagnosed {
   readonly reason: Reason
+  /** Of a full storage. `shared_here`: all agents ran on one machine. */
+  readonly sign?: 'shared' | 'shared_here'
   readonly agents?: string[]
   readonly endpoints?: string[]
   /** What the culprit or all hosts together reach, and what a healthy host or endpoint does. */

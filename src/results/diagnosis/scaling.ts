@@ -3,7 +3,7 @@
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { LAG } from '../checks/hosts/compare.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'
-import { countMachines, type Finding, type Machines } from './findings.ts'
+import { countMachines, type Diagnosed, type Machines } from './findings.ts'
 import { cpuOf } from './host-evidence.ts'
 import { bestSpeed, medianSpeed, type Speed, type Trial, totalSpeed } from './trials.ts'
 
@@ -17,7 +17,7 @@ const SCATTERS_MIN = 3
  * Compares the rate of all hosts together with the sum of their rates alone, and returns whether they share a limit, the storage has room,
  * or why that is unclear. It is for a load without a suspect.
  */
-export function findingOfScaling(trial: Trial, machines: Machines): Finding {
+export function findingOfScaling(trial: Trial, machines: Machines): Diagnosed {
   const [worse = [], all = []] = trial.together.toSorted((a, b) => totalSpeed(a).rate - totalSpeed(b).rate)
   const own = totalSpeed(all)
   const alone = speedsAlone(trial)
@@ -42,7 +42,7 @@ export function findingOfScaling(trial: Trial, machines: Machines): Finding {
 
   if (mayLackCpus(all, share, machines)) return { reason: 'cpusFull', ...facts }
   if (own.rate >= LAG.culprit * totalSpeed(worse).rate) return { reason: 'varies', own, usual: totalSpeed(worse) }
-  if (share >= ADDED_UP_MIN) return { reason: 'clients', ...facts }
+  if (share >= ADDED_UP_MIN) return { reason: 'RATES_ADD_UP', ...facts }
 
   // Hosts that were lucky alone would fake a limit. So no total may come close to the sum of hosts like the slowest.
   const highest = bestSpeed([own, ...[...trial.through.values()].map(totalSpeed)]).rate
@@ -53,7 +53,7 @@ export function findingOfScaling(trial: Trial, machines: Machines): Finding {
   if (highest > SHARED_MAX * sumAlone || highest >= ADDED_UP_MIN * lowestSum) return { reason: 'between', ...facts }
   if (Math.log(sumAlone / highest) < SCATTERS_MIN * scatterIn(trial)) return { reason: 'between', ...facts }
 
-  return { reason: countMachines(all, machines) === 1 ? 'sharedHere' : 'shared', ...facts }
+  return { reason: 'STORAGE_FULL', sign: countMachines(all, machines) === 1 ? 'shared_here' : 'shared', ...facts }
 }
 
 /** By which share hosts usually differ that work at once: the standard deviation of the logarithms of their rates. */

@@ -5,7 +5,7 @@ import { iterationsWithLag, LAG, lagIn } from '../checks/hosts/compare.ts'
 import type { FullLink } from '../checks/hosts/full-links.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import type { JudgedHost, RateMeasurement } from '../checks/hosts/slow-hosts.ts'
-import { CAUSE_OF, type Finding, type Machines, type Reason } from './findings.ts'
+import { type Diagnosed, isDoubt, type Machines, type Reason } from './findings.ts'
 import { cpuOf, losesPackets, lossOf } from './host-evidence.ts'
 import { medianSpeed, type Trial } from './trials.ts'
 
@@ -19,7 +19,7 @@ interface Setting {
  * Returns a finding for each slow host of a diagnosed load, with the reason, such as its CPUs or its link. Slow hosts that weren't measured
  * alone share one finding.
  */
-export function findingsOfHosts(hosts: readonly JudgedHost[], setting: Setting): Finding[] {
+export function findingsOfHosts(hosts: readonly JudgedHost[], setting: Setting): Diagnosed[] {
   const { alone } = setting.trial
   const findings = hosts.filter(({ agent }) => alone.has(agent)).flatMap((host) => findingOfHost(host, setting) ?? [])
 
@@ -29,7 +29,7 @@ export function findingsOfHosts(hosts: readonly JudgedHost[], setting: Setting):
 }
 
 /** Null for a host that is cleared. */
-function findingOfHost(host: JudgedHost, setting: Setting): Finding | null {
+function findingOfHost(host: JudgedHost, setting: Setting): Diagnosed | null {
   const shown = mostTelling(host)
   if (shown === undefined) return null
 
@@ -61,12 +61,13 @@ function mostTelling({ rates, lag }: JudgedHost): RateMeasurement | undefined {
 /** `peers`: healthy hosts. */
 function reasonOf(host: JudgedHost, peers: readonly HostSample[], setting: Setting): Reason | null {
   const confirmed = host.isConfirmed ? whySlow(host.agent, peers, setting) : null
-  if (confirmed !== null && CAUSE_OF[confirmed] !== 'unknown') return confirmed
+  if (confirmed !== null && !isDoubt(confirmed)) return confirmed
 
   // Lost packets are evidence by themselves, so a smaller lag is enough.
   const lossy = host.rates.filter(({ sample }) => losesPackets(sample))
   const isLossOnlyHere = 2 * lossy.length > host.rates.length && !peers.some(losesPackets)
-  if (isLossOnlyHere && iterationsWithLag(lossy, LAG.behind) >= 2) return host.lag >= LAG.behind ? 'loss' : 'lossUnsure'
+  if (isLossOnlyHere && iterationsWithLag(lossy, LAG.behind) >= 2)
+    return host.lag >= LAG.behind ? 'PACKETS_LOST' : 'lossUnsure'
 
   if (confirmed !== null) return confirmed
   return host.lag >= LAG.suspect && iterationsWithLag(host.rates, LAG.suspect) >= 2 ? 'hostUnsure' : null
@@ -76,14 +77,14 @@ function whySlow(name: string, peers: readonly HostSample[], { trial, machines, 
   const own = trial.alone.get(name) ?? []
   const isOnlyHere = (has: (one: HostSample) => boolean): boolean => own.every(has) && !peers.some(has)
 
-  if (own.every((one) => cpuOf(one) === 'throttled')) return 'quota'
-  if (own.every((one) => fullLinks.some(({ samples }) => samples.includes(one)))) return 'fullLink'
+  if (own.every((one) => cpuOf(one) === 'throttled')) return 'CLIENT_THROTTLED'
+  if (own.every((one) => fullLinks.some(({ samples }) => samples.includes(one)))) return 'LINK_FULL'
 
   const machine = machines.get(name)
   if (machine !== undefined && peers.some((one) => machines.get(one.name) === machine)) return 'oneMachine'
 
-  if (isOnlyHere(losesPackets)) return 'loss'
-  if (isOnlyHere((one) => cpuOf(one) === 'full')) return 'cpu'
+  if (isOnlyHere(losesPackets)) return 'PACKETS_LOST'
+  if (isOnlyHere((one) => cpuOf(one) === 'full')) return 'CLIENT_SATURATED'
   if (own.some((one) => cpuOf(one) !== 'spare')) return 'cpuUnsure'
 
   // Hosts with a disk or a server of their own don't use their links, so they are no standard for a link.
@@ -93,5 +94,5 @@ function whySlow(name: string, peers: readonly HostSample[], { trial, machines, 
   const hasOwnServer = ({ agent }: HostSample): boolean => agent.network?.interface === 'lo'
   if (peers.every(hasOwnServer) && !own.some(hasOwnServer)) return 'ownServer'
 
-  return trial.together[1].length < 3 ? 'twoHosts' : 'link'
+  return trial.together[1].length < 3 ? 'twoHosts' : 'ROUTE_SLOW'
 }

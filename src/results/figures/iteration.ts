@@ -14,6 +14,7 @@ import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import type { CauseRow } from '../../work/results/cause-row.ts'
 import { cacheEvidenceSchema } from '../../work/results/evidence.ts'
+import { readPercentiles } from '../../work/results/histogram.ts'
 import type { EndpointTotals, OpStats } from '../../work/results/result-schema.ts'
 import { addEndpoints, addFirstBytes, summarizeTimes } from '../../work/results/stats.ts'
 import type { StageResult } from '../../work/types.ts'
@@ -37,6 +38,7 @@ import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
 import { killedAt } from './kills.ts'
 import { mergedStats } from './merged.ts'
+import { withOwnLinks } from './own-links.ts'
 import { putCheckIn } from './put-check.ts'
 import { trendsIn } from './rates/rate-note.ts'
 import { faultOfCredentials, replyIn } from './replies.ts'
@@ -176,10 +178,12 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       return { name, seconds: own, ops: figuresByOp(stats, own) }
     }),
     ...loadsIn(stage, hasNeighbour),
-    agents: agents.map((agent) => ({
-      ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
-      ...spansOf(agent),
-    })),
+    agents: withOwnLinks(
+      agents.map((agent) => ({
+        ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
+        ...spansOf(agent),
+      })),
+    ),
   }
 
   const causes = [
@@ -258,7 +262,8 @@ function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'proce
 
 /** Returns an endpoint's totals, with figures in the place of its histogram of latencies. */
 function endpointOf({ times, ...totals }: EndpointTotals): StageSummary['endpoints'][number] {
-  return times === undefined || totals.ops === 0 ? totals : { ...totals, ...summarizeTimes(times) }
+  if (times === undefined || totals.ops === 0) return totals
+  return { ...totals, ...summarizeTimes(times), minUs: readPercentiles(times.histogram).lowest / 1000 }
 }
 
 /** Returns the field `verified`: the reads and bytes that these agents have verified. It is missing if no agent reports any count. */

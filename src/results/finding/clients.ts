@@ -1,26 +1,26 @@
 /** The limits that the agents' own reports show: their CPUs, threads and links, and slow hosts or endpoints. Pure. */
 
-import { type Cause, resultOf, type StageSummary } from '../../criteria/mod.ts'
+import { bottleneckOf, type Cause, resultOf, type StageSummary } from '../../criteria/mod.ts'
 import { roomCausesOf } from '../checks/client-had-room.ts'
-import { memoryCauses } from '../checks/reached-storage.ts'
-import type { Limit, Spread, Step } from './types.ts'
+import { mayBeCachedNames, memoryCauses } from '../checks/reached-storage.ts'
+import type { Step } from './types.ts'
 
 /** Hosts that compete for one bottleneck get unequal shares, so a smaller lag doesn't show that the host is the limit. */
 const SLOWER_PERCENT_MIN = 30
 /** A mean over the whole step includes its end, when lanes only wait. From this share on, a CPU or a link may have been full. */
 const NEARLY_FULL = 0.8
 
-const CPU_SIGNS = { CLIENT_SATURATED: 'busy', CLIENT_THROTTLED: 'quota', CLIENT_CONFINED: 'pinned' } as const
+const OF_CPUS = ['CLIENT_SATURATED', 'CLIENT_THROTTLED', 'CLIENT_CONFINED'] as const
 /** The storage may have got less load than the agents' figures say. */
 const HELD_BACK = ['STALLED', 'NO_MORE_THREADS', 'NO_NATIVE_MODULE', 'DEPTH_BY_THREADS', 'DEPTH_INTO_CACHE']
 
 /** Returns the CPUs, threads and links of the clients that were full in these steps. */
-export function clientLimitsIn(steps: readonly Step[]): Limit[] {
+export function clientLimitsIn(steps: readonly Step[]): Cause[] {
   const find = (...codes: readonly string[]): Cause[] => steps.flatMap((step) => usualCauses(step, codes))
 
-  const cpus = Object.entries(CPU_SIGNS).flatMap(([code, sign]): Limit[] => {
+  const cpus = OF_CPUS.flatMap((code) => {
     const agents = agentsOf(find(code))
-    return agents.length === 0 ? [] : [{ code: 'client_cpu', agents, sign }]
+    return agents.length === 0 ? [] : bottleneckOf(code, {}, { agents })
   })
 
   const ofJobs = find('DEPTH_NOT_REACHED').filter(({ values }) => values.limit === 'jobs')
@@ -29,42 +29,45 @@ export function clientLimitsIn(steps: readonly Step[]): Limit[] {
 
   const limits = [...cpus]
   if (thread !== undefined) {
-    limits.push({ code: 'client_thread', agents: agentsOf([thread, ...moreThreads]), spreadOver: spreadOf(thread) })
+    const agents = agentsOf([thread, ...moreThreads])
+    limits.push(bottleneckOf('CLIENT_THREAD_BUSY', { spreadOver: spreadOf(thread) }, { agents }))
   }
   if (link !== undefined) {
     const { interface: device, gbps } = link.values
-    limits.push({
-      code: 'client_link',
-      agents: agentsOf([link, ...moreLinks]),
-      device: `${device}`,
-      gbps: Number(gbps),
-    })
+    limits.push(bottleneckOf('LINK_FULL', { device, gbps }, { agents: agentsOf([link, ...moreLinks]) }))
   }
   return limits
 }
 
+/** Tells whether a bottleneck is about the CPUs of the clients. */
+export function isOfCpus({ code }: Cause): boolean {
+  return OF_CPUS.some((one) => one === code)
+}
+
 /** Only object storage has `threads`, and they are only `useful` if each gets a lane and a CPU. Only files have jobs. */
-function spreadOf({ values }: Cause): Spread {
+function spreadOf({ values }: Cause): 'threads' | 'jobs' | 'agents' {
   if (values.useful !== undefined) return 'threads'
   return values.threads === undefined ? 'jobs' : 'agents'
 }
 
 /** Returns the hosts that were clearly slower than the others, except those whose reason is among `known`. */
-export function slowHostsIn(step: Step, known: readonly Limit[]): Limit[] {
+export function slowHostsIn(step: Step, known: readonly Cause[]): Cause[] {
   if (step.isOnOneHost) return []
 
-  const explained = known.flatMap((limit) => ('agents' in limit ? limit.agents : []))
+  const explained = agentsOf(known)
   const slow = usualCauses(step, ['SLOW_AGENT']).filter(({ values }) => Number(values.percent) >= SLOWER_PERCENT_MIN)
   const agents = agentsOf(slow).filter((name) => !explained.includes(name))
-  return agents.length === 0 ? [] : [{ code: 'slow_host', agents }]
+  return agents.length === 0 ? [] : [bottleneckOf('SLOW_AGENT', {}, { agents })]
 }
 
 /** Returns the endpoints that were slower than the others, for all agents or for some. */
-export function slowEndpointsIn(step: Step): Limit[] {
+export function slowEndpointsIn(step: Step): Cause[] {
   const slow = usualCauses(step, ['SLOW_ENDPOINT', 'SLOW_PATH'])
-  const endpoints = [...new Set(slow.map(({ values }) => `${values.endpoint}`))]
-  const agents = slow.some((one) => one.agents.length === 0) ? [] : agentsOf(slow)
-  return slow.length === 0 ? [] : [{ code: 'slow_endpoint', endpoints, agents }]
+  if (slow.length === 0) return []
+
+  const places = [...new Set(slow.map(({ values }) => `${values.endpoint}`))]
+  if (slow.some(({ code }) => code === 'SLOW_ENDPOINT')) return [bottleneckOf('SLOW_ENDPOINT', {}, { places })]
+  return [bottleneckOf('SLOW_PATH', {}, { agents: agentsOf(slow), places })]
 }
 
 /** Tells whether the reports show that the storage got the whole load: no client was close to a limit, and no cache of theirs answered. */
@@ -75,7 +78,8 @@ export function hadClearRoom({ results }: Step): boolean {
       !result.causes.some(({ code }) => HELD_BACK.includes(code)) &&
       !result.agents.some(isNearlyFull) &&
       !result.agents.some(({ reach }) => reach?.on === 'nothing') &&
-      memoryCauses(result).length === 0,
+      memoryCauses(result).length === 0 &&
+      !mayBeCachedNames(result),
   )
 }
 

@@ -1,11 +1,11 @@
 /** Finds what limited a measured stage, from all evidence. A limit is only named if the evidence speaks against the others. Pure. */
 
-import { readingIn, rowOf } from '../../criteria/mod.ts'
-import { memoryCauses } from '../checks/reached-storage.ts'
+import { bottleneckOf, type Cause, type NextStep, readingIn, rowOf } from '../../criteria/mod.ts'
+import { memoryCauses, wereNamesCached } from '../checks/reached-storage.ts'
 import { wasThrottled } from '../figures/busy.ts'
 import { bestOf, curveOf } from '../figures/curves.ts'
 import { wasOverloaded } from '../figures/outside-steps.ts'
-import { clientLimitsIn, hadClearRoom, slowEndpointsIn, slowHostsIn, usualCauses } from './clients.ts'
+import { clientLimitsIn, hadClearRoom, isOfCpus, slowEndpointsIn, slowHostsIn, usualCauses } from './clients.ts'
 import {
   demandOf,
   type Growth,
@@ -17,8 +17,9 @@ import {
   rateOf,
   settingOf,
 } from './growth.ts'
+import { longStepIn } from './long-step.ts'
 import { serverCacheIn, serverLimitsIn } from './servers.ts'
-import type { CacheFact, Finding, Limit, Step } from './types.ts'
+import type { CacheFact, Finding, Step } from './types.ts'
 
 /** With more failed operations than this, the rate says nothing about a limit, %. */
 const ERRORS_PERCENT_MAX = 1
@@ -32,10 +33,10 @@ export function findingOf(steps: readonly [Step, ...Step[]]): Finding {
   const best = curveOf(steps).fastest ?? bestOf(steps, 'ops') ?? steps[0]
 
   const sequences = best.results.map(({ sequence }) => sequence)
-  return { sequences, limits: limitsOf(best, steps), cache: cacheIn(best) }
+  return { sequences, limits: limitsOf(best, steps), cache: cacheIn(best), longStep: longStepIn(best) }
 }
 
-function limitsOf(best: Step, steps: readonly Step[]): Limit[] {
+function limitsOf(best: Step, steps: readonly Step[]): Cause[] {
   // A step that lacks an agent might have been the best.
   if (!best.isWhole || steps.some(({ lacksAgents }) => lacksAgents !== undefined)) return unknown('undisturbed_run')
 
@@ -44,17 +45,19 @@ function limitsOf(best: Step, steps: readonly Step[]): Limit[] {
   const shown = higher !== undefined && showsLimitOf(best, higher) ? [best, higher] : [best]
 
   // Quick refusals can saturate a client, so they come first.
-  if (shown.some(({ results }) => results.some(wasThrottled))) return [{ code: 'storage', sign: 'throttled' }]
+  if (shown.some(({ results }) => results.some(wasThrottled)))
+    return [bottleneckOf('STORAGE_FULL', { sign: 'throttled' })]
   if (hasFailed(best)) return unknown('undisturbed_run')
   // Such a step is mostly its start and its end. Its own note says how to make it longer.
-  if (shown.some((step) => usualCauses(step, ['VERSIONS_END_LOAD']).length > 0)) return unknown(null)
+  if (shown.some((step) => usualCauses(step, ['VERSIONS_END_LOAD']).length > 0)) return unknown()
 
   const growth = growthAround(best, steps.filter(isUndisturbed))
   const clients = clientLimitsIn(shown).filter((limit) => !hasOutgrown(limit, growth))
   const servers = serverLimitsIn(shown, steps, growth)
   if (isPaced(best) && !missedRate(best) && higher === undefined) {
     const hasQueued = usualCauses(best, ['WAITED_FOR_LANES']).length > 0 && isUndisturbed(best) && !lacksLanes(best)
-    return [{ code: 'fixed_rate', hasQueued, hasRoom: clients.length + servers.length === 0 }, ...clients]
+    const hasRoom = clients.length + servers.length === 0
+    return [bottleneckOf('FIXED_RATE_REACHED', { hasQueued: Number(hasQueued), hasRoom: Number(hasRoom) }), ...clients]
   }
 
   // A full part of a server slows some hosts and endpoints more than others.
@@ -68,13 +71,12 @@ function limitsOf(best: Step, steps: readonly Step[]): Limit[] {
 }
 
 /** If the rate has followed the load although the CPUs were full all along, other programs have filled them, and have given way. */
-function hasOutgrown({ code }: Limit, growth: Growth | undefined): boolean {
-  if (code !== 'client_cpu' || growth?.shape !== 'rising') return false
-  return clientLimitsIn([growth.lower]).some((limit) => limit.code === code)
+function hasOutgrown(limit: Cause, growth: Growth | undefined): boolean {
+  return isOfCpus(limit) && growth?.shape === 'rising' && clientLimitsIn([growth.lower]).some(isOfCpus)
 }
 
 /** For a load in which no single part was full or slow. */
-function depthOrStorage(best: Step, higher: Step | undefined, growth: Growth | undefined): Limit[] {
+function depthOrStorage(best: Step, higher: Step | undefined, growth: Growth | undefined): Cause[] {
   if (!isUndisturbed(best)) return unknown('undisturbed_run')
 
   const missed = [best, higher].find((step) => step !== undefined && missedRate(step) && isUndisturbed(step))
@@ -84,25 +86,24 @@ function depthOrStorage(best: Step, higher: Step | undefined, growth: Growth | u
     growth.upper === (higher === undefined ? best : missed) &&
     usesLanes(growth.upper)
   ) {
-    return [
-      isCapped ? { code: 'depth', sign: 'capped' } : { code: 'depth', sign: 'rising', grewWith: settingOf(growth) },
-    ]
+    if (isCapped) return [bottleneckOf('DEPTH_CAPPED')]
+    return [bottleneckOf('DEPTH_TOO_LOW', { sign: 'rising', grewWith: settingOf(growth) })]
   }
   if (growth?.shape === 'flat') {
-    if (![growth.lower, growth.upper].every(hadClearRoom)) return unknown(null)
-    return [{ code: 'storage', sign: hasStopped(growth) ? 'flat' : 'queueing' }]
+    if (![growth.lower, growth.upper].every(hadClearRoom)) return unknown()
+    return [bottleneckOf('STORAGE_FULL', { sign: hasStopped(growth) ? 'flat' : 'queueing' })]
   }
 
   // All lanes were busy. That looks the same if they are too few, and if the storage can do no more.
   if (missed !== undefined && !isCapped) {
     return [
-      { code: 'depth', sign: 'missed_rate' },
-      { code: 'storage', sign: 'missed_rate' },
+      bottleneckOf('DEPTH_TOO_LOW', { sign: 'missed_rate' }),
+      bottleneckOf('STORAGE_FULL', { sign: 'missed_rate' }),
     ]
   }
 
   if (higher === undefined && usesLanes(best)) return unknown(growth === undefined ? 'sweep' : 'higher_step')
-  return unknown(best.servers === undefined ? 'servers' : null)
+  return unknown(best.servers === undefined ? 'servers' : undefined)
 }
 
 /** Tells whether the agents couldn't start as many lanes or threads as the plan asks for. */
@@ -115,8 +116,8 @@ function usesLanes(step: Step): boolean {
   return inFlightOf(step) >= BUSY_LANES_MIN * demandOf(step)
 }
 
-function unknown(next: Extract<Limit, { code: 'unknown' }>['next']): Limit[] {
-  return [{ code: 'unknown', next }]
+function unknown(next?: NextStep): Cause[] {
+  return [bottleneckOf('BOTTLENECK_UNKNOWN', { next })]
 }
 
 /** Returns the step with the next higher load. At a fixed rate, only one that was too much counts: the others differ by chance. */
@@ -153,6 +154,8 @@ function isUndisturbed(step: Step): boolean {
 
 /** What a client's cache has answered never got to the servers, so their counters add nothing to that. */
 function cacheIn(step: Step): CacheFact | null {
-  const isOfClients = step.results.flatMap(memoryCauses).some(({ code }) => code === 'READ_FROM_MEMORY')
+  const isOfClients = step.results.some(
+    (result) => memoryCauses(result).some(({ code }) => code === 'READ_FROM_MEMORY') || wereNamesCached(result),
+  )
   return isOfClients ? { of: 'clients' } : serverCacheIn(step)
 }

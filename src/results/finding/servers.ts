@@ -1,6 +1,6 @@
 /** Decides which full or slow parts of the servers have limited a step, and whether their caches have answered it. Pure. */
 
-import { readingIn } from '../../criteria/mod.ts'
+import { bottleneckOf, type Cause, readingIn } from '../../criteria/mod.ts'
 import { type Growth, inFlightOf, rateOf } from './growth.ts'
 import type { CacheFact, ServerLimit, Step } from './types.ts'
 
@@ -16,15 +16,20 @@ const ALL_DISKS_WAITING = 0.7
 const DELIVERED_SHARE_MAX = 0.5
 
 /** Returns the parts of the servers that limited the steps in `shown`: one of each kind, the fullest. `all`: the whole sweep. */
-export function serverLimitsIn(shown: readonly Step[], all: readonly Step[], growth?: Growth): ServerLimit[] {
+export function serverLimitsIn(shown: readonly Step[], all: readonly Step[], growth?: Growth): Cause[] {
   const parts = shown.flatMap((step) => partsOf(step).filter((part) => holdsBack(part, step, all)))
-  if (parts.length === 0) return growth?.shape === 'flat' ? saturatedDisksIn(growth) : []
+  if (parts.length === 0)
+    return growth?.shape === 'flat' ? saturatedDisksIn(growth).map((disks) => causeOfPart(disks)) : []
 
   return [...Map.groupBy(parts, ({ code }) => code).values()].map((own) => {
     const worst = own.reduce((a, b) => (weightOf(b) > weightOf(a) ? b : a))
     const others = [...new Set(own.map(placeOf))].filter((place) => place !== placeOf(worst))
-    return others.length === 0 ? worst : { ...worst, others }
+    return causeOfPart(worst, others)
   })
+}
+
+function causeOfPart(part: ServerLimit, others: readonly string[] = []): Cause {
+  return bottleneckOf(part.code === 'server_disk' ? 'SERVER_DISK_SLOW' : 'SERVER_FULL', part, { places: others })
 }
 
 function holdsBack(part: ServerLimit, step: Step, all: readonly Step[]): boolean {

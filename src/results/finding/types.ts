@@ -1,35 +1,10 @@
-/** What limited a measured stage, and the evidence from which that is found. `--json` prints findings as they are. Data only. */
+/** What limited a measured stage, and the evidence from which that is found. Data only. */
 
+import type { Cause } from '../../criteria/mod.ts'
 import type { Measurement } from '../figures/measurement.ts'
 
-/** One thing that limited the rate. `percent` says how full it was. */
-export type Limit =
-  /** `hasQueued`: operations waited for a lane. `hasRoom`: nothing else was full. */
-  | { readonly code: 'fixed_rate'; readonly hasQueued: boolean; readonly hasRoom: boolean }
-  /** `quota`: a CPU quota held the agents back. `pinned`: they may only use some CPUs of their host. */
-  | { readonly code: 'client_cpu'; readonly agents: readonly string[]; readonly sign: 'busy' | 'quota' | 'pinned' }
-  /** `spreadOver`: what brings more threads. */
-  | { readonly code: 'client_thread'; readonly agents: readonly string[]; readonly spreadOver: Spread }
-  | { readonly code: 'client_link'; readonly agents: readonly string[]; readonly device: string; readonly gbps: number }
-  /** `rising`: the rate grew with the setting `grewWith`. `capped`: it grew, but the agents could start no more lanes. */
-  | { readonly code: 'depth'; readonly sign: 'rising'; readonly grewWith: 'depth' | 'jobs' | 'agents' }
-  | { readonly code: 'depth'; readonly sign: 'capped' | 'missed_rate' }
-  | { readonly code: 'slow_host'; readonly agents: readonly string[] }
-  /** `agents`: empty if the endpoints were slow for most of them. */
-  | { readonly code: 'slow_endpoint'; readonly endpoints: readonly string[]; readonly agents: readonly string[] }
-  | ServerLimit
-  /**
-   * `flat`: more load only raised the latency. `queueing`: it mostly raised the latency, but the last step was still the fastest.
-   * `missed_rate`: too little depth fits the evidence just as well.
-   */
-  | { readonly code: 'storage'; readonly sign: 'flat' | 'queueing' | 'throttled' | 'missed_rate' }
-  /** `next`: the step that would tell. */
-  | { readonly code: 'unknown'; readonly next: 'sweep' | 'higher_step' | 'servers' | 'undisturbed_run' | null }
-
-export type Spread = 'threads' | 'jobs' | 'agents'
-
-/** A part of a server that was full or slow. `others`: more servers, or disks, of which the same is true. */
-export type ServerLimit = { readonly server: string; readonly others?: readonly string[] } & (
+/** A part of a server that was full or slow. `percent` says how full it was. */
+export type ServerLimit = { readonly server: string } & (
   | { readonly code: 'server_cpu'; readonly percent: number; readonly cores: number }
   | { readonly code: 'server_core'; readonly percent: number }
   | {
@@ -59,9 +34,17 @@ export type CacheFact =
 export interface Finding {
   /** The iterations of the step that it is about. */
   readonly sequences: readonly number[]
-  /** All that fit the evidence; at least one. */
-  readonly limits: readonly Limit[]
+  /** The bottlenecks that fit the evidence; at least one. */
+  readonly limits: readonly Cause[]
   readonly cache: CacheFact | null
+  readonly longStep: LongStep | null
+}
+
+/** A step of the work that took most of a row's time. `us`: the mean of a lane for the last sync, and otherwise that of an operation. */
+export interface LongStep {
+  readonly step: 'last_sync' | 'opening' | 'first_byte'
+  readonly us: number
+  readonly share: number
 }
 
 /** How much of the data that the clients got came from the servers' disks. */

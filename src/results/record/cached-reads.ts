@@ -5,7 +5,7 @@ import { sum } from '../../shared/numbers.ts'
 import { transferOf } from '../../work/operations.ts'
 import { CACHEABLE_OPS, REACHED_MIN } from '../../work/results/evidence.ts'
 import type { Touch } from '../../work/touches.ts'
-import { sharesRequests } from '../checks/reached-storage.ts'
+import { wereSent } from '../checks/reached-storage.ts'
 import { type CacheHistory, touchesIn } from './warm-share.ts'
 
 /** Exactly a tenth must pass, in spite of rounding errors. */
@@ -46,10 +46,6 @@ export function doubtAboutReads(
 function wereDelivered(reads: readonly Touch[], { fromDevice, ops }: StageSummary): boolean {
   const all = sum(ops, ({ op, bytes }) => (isRead(op) ? bytes : 0))
   return fromDevice !== null && (1 - fromDevice) * all <= WARM_MAX * sum(reads, ({ bytes }) => bytes)
-}
-
-function wereSent(op: string, iteration: StageSummary): boolean {
-  return (iteration.fromServer?.[op] ?? 0) >= REACHED_MIN && !sharesRequests(iteration, op)
 }
 
 /** Null if at most a tenth can have been cached. `warm`: the percentage that this run has cached; missing if an earlier one may have. */

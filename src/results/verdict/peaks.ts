@@ -1,10 +1,10 @@
 /** Says in one word what limited the highest rate of a curve with `answer: peak`. Pure. */
 
-import { type Cause, type PeakLimit, readingIn } from '../../criteria/mod.ts'
+import { type Cause, readingIn, rowOf } from '../../criteria/mod.ts'
 import type { Measurement } from '../figures/measurement.ts'
 import { linesIn } from '../figures/points.ts'
 import { findingOf } from '../finding/finding.ts'
-import type { Limit, Step } from '../finding/types.ts'
+import type { Step } from '../finding/types.ts'
 
 /** The causes about hosts and their links, by the sequence of their iteration. */
 type HostCauses = ReadonlyMap<number, readonly Cause[]>
@@ -24,25 +24,8 @@ export function markPeaks(points: readonly Measurement[], hostCauses: HostCauses
     const isCutShort = curve.some(({ results }) =>
       results.some(({ causes }) => causes.some(({ code }) => code === 'VERSIONS_END_LOAD')),
     )
-    const [word = 'unknown', ...others] = new Set(limits.map(wordOf))
+    const [word = 'unknown', ...others] = new Set(limits.map(({ code }) => rowOf(code)?.bottleneck?.peak ?? 'unknown'))
     if (others.length > 0) peak.limitedBy = 'unknown'
     else peak.limitedBy = word === 'unknown' && isCutShort ? 'space' : word
-  }
-}
-
-function wordOf(limit: Limit): PeakLimit {
-  switch (limit.code) {
-    case 'client_cpu':
-    case 'client_thread':
-    case 'client_link':
-    case 'slow_host':
-      return 'client'
-    case 'depth':
-      return limit.sign === 'capped' ? 'client' : 'depth'
-    case 'fixed_rate':
-    case 'unknown':
-      return 'unknown'
-    default:
-      return 'storage'
   }
 }

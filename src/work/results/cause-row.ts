@@ -81,7 +81,25 @@ interface Display {
   readonly explainedBy?: readonly string[]
 }
 
-export interface CauseRow extends Meaning, Wording, Display {}
+/** A template, or a function that chooses one by the values of its cause. */
+type Template = string | ((values: CauseValues) => string)
+
+/** How a cause that can limit a load is named. A finding, a diagnosis and a peak's `limitedBy` are views of such causes. */
+export interface BottleneckRow {
+  /** Its stable names in `findings` of `--json`, in `bottlenecks` of summary.json, and as `limitedBy`. */
+  readonly finding?: { readonly code?: string; readonly sign?: string }
+  readonly diagnosis?: 'host' | 'link' | 'endpoint' | 'path' | 'shared' | 'clients' | 'unknown'
+  readonly peak?: 'storage' | 'client' | 'depth'
+  /** Follows "Limit:". Missing if no part is known to be full or slow. */
+  readonly what?: Template
+  /** What a diagnosis has measured. */
+  readonly measured?: Template
+  readonly advice: Template
+}
+
+export interface CauseRow extends Meaning, Wording, Display {
+  readonly bottleneck?: BottleneckRow
+}
 
 export type CauseRows = Readonly<Record<string, CauseRow>>
 

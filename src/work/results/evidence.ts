@@ -87,6 +87,8 @@ export const networkSchema = z.object({
   outOfOrder: count.nullable(),
   /** Packets that the interface dropped or found damaged, in both directions. */
   dropped: count.nullable(),
+  /** No connection shows that it leads to the storage. Results only keep it if its traffic matches that of the load. */
+  isAssumed: z.literal(true).exactOptional(),
 })
 
 /** Sums over all requests of the mounts: they waited `queueMs` in the client, and `roundTripMs` for the network and the server. */

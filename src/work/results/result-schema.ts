@@ -80,6 +80,8 @@ const measuring = z.object({
   busyShare: share,
   /** Share of the lanes' time spent waiting for their next operation. Not part of any latency. Missing in format 1. */
   turnShare: share.exactOptional(),
+  /** How long a lane has waited for its last sync, on average, ms. Only with `sync: end`. */
+  syncMs: amount.exactOptional(),
   /** Operations of the slowest and of the fastest lane. */
   laneOpsMin: count,
   laneOpsMax: count,

@@ -120,7 +120,7 @@ describe('a diagnosis', () => {
   it('names a link that is full, also if all hosts are alike', () => {
     const [found, ...more] = diagnose({ noise: 0.01, all: { most: 112, speedMbps: 1000 } }, 1)
     expect(found).toMatchObject({ cause: 'link', agents: ['h1', 'h2', 'h3'] })
-    expect(found?.text).toContain('1 Gb/s link (eth1)')
+    expect(found?.text).toContain('the link of h1, h2, h3 (eth1, 1 Gb/s)')
     expect(more).toEqual([])
   })
 
@@ -128,7 +128,7 @@ describe('a diagnosis', () => {
     expect(diagnose({ noise: 0, odd: quota }, 1)).toEqual([
       {
         ...{ cause: 'host', agents: ['h2'], endpoints: [], loads: ['large-reads', 'large-writes', 'small-reads'] },
-        text: 'h2 is limited by its CPU quota of 0.5 cores: it gets 80.0 MiB/s of large reads alone, where the others reach 800 MiB/s. Raise the quota',
+        text: 'Limit: the CPU quota of h2 (0.5 cores). It gets 80.0 MiB/s of large reads alone, where the others reach 800 MiB/s. Raise the CPU limit of the pod, container or service',
       },
     ])
   })

@@ -178,6 +178,7 @@ function agentsIn(turn: Turn, world: World, dice: Dice) {
         errors,
         retries,
         meanUs,
+        minUs: 0.7 * meanUs,
         p50Us: meanUs,
         p90Us: 1.3 * meanUs,
         p99Us: 2 * meanUs,

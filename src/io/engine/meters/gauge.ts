@@ -124,10 +124,20 @@ export function laneUsageOf(
   seconds: number,
 ): Pick<
   Measuring,
-  'lanes' | 'busyShare' | 'turnShare' | 'laneOpsMin' | 'laneOpsMax' | 'lagMs' | 'timedOut' | 'hungMs' | 'firstDone'
+  | 'lanes'
+  | 'busyShare'
+  | 'turnShare'
+  | 'syncMs'
+  | 'laneOpsMin'
+  | 'laneOpsMax'
+  | 'lagMs'
+  | 'timedOut'
+  | 'hungMs'
+  | 'firstDone'
 > {
   const total = seconds * boards.length
   const idle = Math.min(total, headSum(boards, HEAD.IDLE_MS) / 1000)
+  const syncMs = headSum(boards, HEAD.SYNC_MS)
   const ops = boards.map((board) => totalsOf([board]).ops)
   const hungMs = Math.min(...boards.map(({ head }) => head[HEAD.LATE_MS] ?? 0))
   const firstDone = boards.map((board) => {
@@ -137,8 +147,9 @@ export function laneUsageOf(
   })
   return {
     lanes: boards.length,
-    busyShare: total > 0 ? Math.min(1, (busyNs(boards) / 1e9 + headSum(boards, HEAD.SYNC_MS) / 1000) / total) : 0,
+    busyShare: total > 0 ? Math.min(1, (busyNs(boards) / 1e9 + syncMs / 1000) / total) : 0,
     turnShare: total > 0 ? idle / total : 0,
+    ...(syncMs > 0 && { syncMs: syncMs / boards.length }),
     laneOpsMin: Math.min(...ops),
     laneOpsMax: Math.max(...ops),
     lagMs: Math.max(0, ...boards.map(({ head }) => head[HEAD.LAG_MS] ?? 0)),

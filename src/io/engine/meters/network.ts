@@ -25,27 +25,34 @@ export const THIS_HOST: NetworkHost = {
   interfaces: () => orElse(os.networkInterfaces, {}),
 }
 const LOOPBACK = 'lo'
+const BUSY_BYTES_MIN = 2 ** 20
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
 /**
  * Reads the host's network counters, and returns a function to call at the end. That gives what the interface of these connections has
- * carried since; null if the system doesn't say, or if the connections use several interfaces.
+ * carried since; null if the system doesn't say, or if the connections use several interfaces. If the connections are unknown (null), as
+ * below a block device or FUSE, it gives the busiest interface with a known speed, and marks it as assumed.
  */
-export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: readonly Ends[]) => NetworkUse | null {
+export function measureNetwork(
+  host: NetworkHost = THIS_HOST,
+): (connections: readonly Ends[] | null) => NetworkUse | null {
   const look = () => ({
-    dev: host.read('/proc/net/dev'),
+    dev: columnsByInterface(host.read('/proc/net/dev')),
     tcp: host.read('/proc/net/snmp') + host.read('/proc/net/netstat'),
   })
   const before = look()
   return (connections) => {
     const after = look()
-    const [used, another] = interfacesOf(connections, host)
+    const moreOf = (name: string, ...columns: number[]): number | null =>
+      counted(sum(columns, (at) => Number(after.dev.get(name)?.[at]) - Number(before.dev.get(name)?.[at])))
+    const bytesOf = (name: string): number => Math.max(moreOf(name, 0) ?? 0, moreOf(name, 8) ?? 0)
+
+    const [used, another] = connections === null ? busiestCard(host, bytesOf) : interfacesOf(connections, host)
     if (used === undefined || another !== undefined) return null
     const { name, mac, speed } = used
-    const [first, last] = [before, after].map(({ dev }) => columnsByInterface(dev).get(name))
-    if (first === undefined || last === undefined) return null
-    const more = (...columns: number[]): number | null =>
-      counted(sum(columns, (at) => Number(last[at]) - Number(first[at])))
+    if (!before.dev.has(name) || !after.dev.has(name)) return null
+
+    const more = (...columns: number[]): number | null => moreOf(name, ...columns)
     const moreTcp = (counter: string): number | null =>
       counted(tcpCounter(after.tcp, counter) - tcpCounter(before.tcp, counter))
     const namespace = orElse(() => readlinkSync('/proc/self/ns/net'), mac)
@@ -62,6 +69,7 @@ export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: rea
       retransmitted: moreTcp('RetransSegs'),
       outOfOrder: moreTcp('TCPOFOQueue'),
       dropped: more(2, 3, 10, 11),
+      ...(connections === null && { isAssumed: true }),
     }
   }
 }
@@ -88,10 +96,7 @@ interface Interface extends Link {
  * they are the interfaces to those that aren't.
  */
 export function interfacesOf(connections: readonly Ends[], host: NetworkHost): Interface[] {
-  const own = Object.entries(host.interfaces()).flatMap(([label, addresses = []]) =>
-    // A second address may have a label such as `eth0:1`.
-    addresses.map(({ address, mac }) => ({ name: label.replace(/:.*/, ''), address, mac })),
-  )
+  const own = addressesOf(host)
   const withAddress = (address: string) => own.find((one) => one.address === address.replace(/%.*/, ''))
   // Packets to an address of this host never leave it, whichever interface has that address.
   const outward = connections
@@ -101,19 +106,36 @@ export function interfacesOf(connections: readonly Ends[], host: NetworkHost): I
   if (used.length === 0 && connections.length > 0) used.push(own.find(({ name }) => name === LOOPBACK))
   if (!used.every((one) => one !== undefined)) return []
 
-  return [...new Map(used.map(({ name, mac }) => [name, mac]))].map(([name, mac]) => {
-    // In a network namespace, /sys may show another interface with the same name.
-    const isSame = host.read(`/sys/class/net/${name}/address`).trim() === mac
-    const cards = isSame ? cardsOf(name, host) : []
-    if (cards.length === 0) return { name, mac, speed: undefined, lowest: [{ name, speed: undefined }] }
+  return [...new Map(used.map(({ name, mac }) => [name, mac]))].map(([name, mac]) => interfaceOf(name, mac, host))
+}
 
-    // A bridge has the speed of its fastest port, which may be a veth.
-    const speed = Math.min(
-      speedOf(name, host) ?? 0,
-      sum(cards, (card) => card.speed ?? 0),
-    )
-    return { name, mac, speed: speed || undefined, lowest: cards }
-  })
+function addressesOf(host: NetworkHost): { name: string; address: string; mac: string }[] {
+  return Object.entries(host.interfaces()).flatMap(([label, addresses = []]) =>
+    // A second address may have a label such as `eth0:1`.
+    addresses.map(({ address, mac }) => ({ name: label.replace(/:.*/, ''), address, mac })),
+  )
+}
+
+/** Empty if no interface with a known speed has carried enough to matter. The host may have hundreds, so few are looked at. */
+function busiestCard(host: NetworkHost, bytesOf: (name: string) => number): Interface[] {
+  const busy = addressesOf(host).filter(({ name }) => name !== LOOPBACK && bytesOf(name) >= BUSY_BYTES_MIN)
+  const sorted = busy.sort((a, b) => bytesOf(b.name) - bytesOf(a.name)).values()
+  const cards = sorted.map(({ name, mac }) => interfaceOf(name, mac, host)).filter(({ speed }) => speed !== undefined)
+  return cards.take(1).toArray()
+}
+
+function interfaceOf(name: string, mac: string, host: NetworkHost): Interface {
+  // In a network namespace, /sys may show another interface with the same name.
+  const isSame = host.read(`/sys/class/net/${name}/address`).trim() === mac
+  const cards = isSame ? cardsOf(name, host) : []
+  if (cards.length === 0) return { name, mac, speed: undefined, lowest: [{ name, speed: undefined }] }
+
+  // A bridge has the speed of its fastest port, which may be a veth.
+  const speed = Math.min(
+    speedOf(name, host) ?? 0,
+    sum(cards, (card) => card.speed ?? 0),
+  )
+  return { name, mac, speed: speed || undefined, lowest: cards }
 }
 
 const speedOf = (name: string, host: NetworkHost): number | undefined =>

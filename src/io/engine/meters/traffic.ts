@@ -49,7 +49,7 @@ export function measureTraffic(
   const before = countersOf(devices)
   const mounts = devices?.filter((device) => 'protocol' in device) ?? []
   const nfsMountPoints = mounts.filter(({ protocol }) => protocol === 'NFS').map(({ mountPoint }) => mountPoint)
-  const carried = connections !== undefined || mounts.length > 0 ? measureNetwork() : null
+  const carried = measureNetwork()
   const at = now()
   const childRead = child === undefined ? 0 : ownReadIn(readTextOrEmpty(`/proc/${child}/io`))
   return () => {
@@ -57,7 +57,7 @@ export function measureTraffic(
     const end = now()
     const whole = (bytes: number): number =>
       since === undefined ? bytes : Math.round((bytes * (end - since)) / Math.max(1, end - at))
-    const network = carried?.(connections?.() ?? connectionsOfMounts(mounts))
+    const network = carried(connections?.() ?? (mounts.length > 0 ? connectionsOfMounts(mounts) : null))
     const ofNetwork = network ? { network: withWholeBytes(network, whole) } : {}
     if (devices === null || before === null || after === null) return ofNetwork
     const moved = devices.map((device) => {

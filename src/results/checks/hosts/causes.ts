@@ -7,7 +7,7 @@ import type { FullLink } from './full-links.ts'
 import { judgeLoad } from './judge.ts'
 import { groupsOf, type HostSample, type LoadIteration, loadsIn } from './load-iterations.ts'
 import { shortfallOf } from './rates.ts'
-import type { SlowEndpoint } from './slow-endpoints.ts'
+import { mayOnlyQueue, type SlowEndpoint } from './slow-endpoints.ts'
 import type { JudgedHost } from './slow-hosts.ts'
 
 /** Finds the slow or failing hosts and endpoints of a run, and its full links. Returns their causes by the sequence of their iteration. */
@@ -88,7 +88,9 @@ function ofSlowEndpoints(suspects: readonly SlowEndpoint[], iteration: LoadItera
     const values = { endpoint: path.endpoint, ms: rounded(path.p50Us / 1000), usualMs: rounded(usual.p50Us / 1000) }
     const agents = late.map(({ sample }) => sample.name)
 
-    return isForMostHosts(same, iteration) ? causeOf('SLOW_ENDPOINT', values) : causeOf('SLOW_PATH', values, { agents })
+    // All hosts wait in the same queue, so it can't explain a path that is slow for only some of them.
+    if (!isForMostHosts(same, iteration)) return causeOf('SLOW_PATH', values, { agents })
+    return same.some(({ isConfirmed }) => isConfirmed) || !mayOnlyQueue(late) ? causeOf('SLOW_ENDPOINT', values) : []
   })
 }
 

@@ -3,6 +3,7 @@
 import { sum } from '../../../shared/numbers.ts'
 import { transferOf } from '../../../work/operations.ts'
 import type { NetworkUse } from '../../../work/results/evidence.ts'
+import { DIRECTIONS } from '../../figures/own-links.ts'
 import { groupsOf, type HostSample, type LoadIteration } from './load-iterations.ts'
 
 /**
@@ -15,11 +16,6 @@ const FULL_BY_DATA = { from: 0.85, to: 1 }
 const OWN_SHARE_MIN = 0.5
 /** Some drivers update their counters only once a second or less often. */
 const COUNTED_SECONDS_MIN = 2
-
-const DIRECTIONS = [
-  { load: 'reads', transfer: 'get', counter: 'receivedBytes' },
-  { load: 'writes', transfer: 'put', counter: 'sentBytes' },
-] as const
 
 export interface FullLink {
   readonly iteration: LoadIteration

@@ -27,6 +27,7 @@ export interface PathSample extends Latencies {
   /** For an address: the name that it belongs to, and the kind of request. Otherwise both are empty. */
   readonly server: string
   readonly request: string
+  readonly minUs: number
   /** Operations that failed in the end, and attempts that failed and were repeated. */
   readonly errors: number
   readonly retries: number
@@ -151,6 +152,7 @@ function pathsOf({ endpoints = [], addresses = [], hasEndpointsAlike }: Agent, i
     bytes: one.bytes,
     errors: one.errors,
     retries: one.retries ?? 0,
+    minUs: one.minUs ?? 0,
     meanUs: one.meanUs ?? 0,
     p50Us: one.p50Us ?? 0,
     p90Us: one.p90Us ?? 0,

@@ -27,6 +27,10 @@ const OPS_MIN = 20
 const LOAD_TIMES = 1.5
 /** If more than this share of the hosts reach an endpoint quickly, the paths of the other hosts are slow, and not the endpoint. */
 const QUICK_SHARE_MAX = 0.1
+/** A p50 of this many times the others' p99 is beyond chance. With 2, equal full gateways were blamed in 2 to 6 % of simulated runs. */
+const BEYOND_QUEUES = 4
+/** An endpoint with fewer operations in flight than this, on average, was idle for half of the time. */
+const IDLE_IN_FLIGHT = 0.5
 
 interface UsedPath {
   readonly sample: HostSample
@@ -159,6 +163,30 @@ function isSuspected(history: History): boolean {
 
 function hasEnoughOps(measurements: readonly PathMeasurement[]): boolean {
   return sum(measurements, ({ isSignificant, path }) => (isSignificant ? path.count : 0)) >= OPS_MIN
+}
+
+/**
+ * Tells whether a queue alone may explain an endpoint's latencies. If equal gateways are all full, their queues wander by chance: one may
+ * have 20 requests for seconds while another has 2. `late`: its measurements in one iteration, by all hosts that found it slow.
+ */
+export function mayOnlyQueue(late: readonly PathMeasurement[]): boolean {
+  const [first] = late
+  if (first === undefined || first.isOwnTurn) return false
+
+  const { stage, samples } = first.iteration
+  const usualUs = (key: 'meanUs' | 'p99Us'): number => medianOf(late.map(({ usual }) => usual[key]))
+
+  // The first request finds no queue, unless a warm-up has made one.
+  const hadWarmup = stage.agents.some(({ warmup }) => (warmup?.ops ?? 0) > 0)
+  const isSlowUnqueued = !hadWarmup && Math.min(...late.map(({ path }) => path.minUs)) > usualUs('meanUs')
+
+  // A queue that wanders is sometimes at the others too.
+  const isFarSlower = medianOf(late.map(({ path }) => path.p50Us)) > BEYOND_QUEUES * usualUs('p99Us')
+
+  const ofUsual = samples.flatMap(({ paths }) => paths.filter(({ endpoint }) => endpoint === first.usual.endpoint))
+  const hadOthersRoom = sum(ofUsual, ({ count, meanUs }) => count * meanUs) < IDLE_IN_FLIGHT * 1e6 * stage.seconds
+
+  return !isSlowUnqueued && !isFarSlower && !hadOthersRoom
 }
 
 /** If all endpoints are at their limit, lanes queue at the slowest one, however small the difference is. So its own turn must agree. */

@@ -23,7 +23,7 @@ const filesAt = (n: number): Record<string, string> => ({
 const overEth1 = { local: '198.51.100.1', remote: '198.51.100.9' }
 
 function measured(
-  connections: readonly (typeof overEth1)[],
+  connections: readonly (typeof overEth1)[] | null,
   changes: Record<string, string> = {},
   folders: Record<string, string[]> = {},
 ) {
@@ -55,6 +55,15 @@ describe('the interface of an agent', () => {
     expect(measured([overEth1, { local: '192.0.2.1', remote: '192.0.2.9' }])).toBeNull()
     expect(measured([overEth1, { local: '203.0.113.1', remote: '203.0.113.9' }])).toBeNull()
     expect(measured([overEth1], { '/proc/net/dev': '' })).toBeNull()
+  })
+
+  it('is assumed to be the busiest card if no connection is known, as below a block device', () => {
+    const busy = { '/proc/net/dev': filesAt(1000)['/proc/net/dev'] ?? '' }
+
+    expect(measured(null, busy)).toMatchObject({ interface: 'eth1', speedMbps: 1000, isAssumed: true })
+    expect(measured([overEth1], busy)).not.toHaveProperty('isAssumed')
+    expect(measured(null, { ...busy, '/sys/class/net/eth1/speed': '' })).toBeNull()
+    expect(measured(null)).toBeNull()
   })
 
   it('has no more speed than its cards, and a veth has none', () => {

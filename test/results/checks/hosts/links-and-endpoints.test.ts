@@ -28,7 +28,7 @@ const causesIn = (stage: StageSummary) => hostCausesIn({ outline: NO_OUTLINE, st
 
 describe('an endpoint', () => {
   const endpointAt = (uri: string, ms: number, more: object = {}) => {
-    const times = { meanUs: 1100 * ms, p50Us: 1000 * ms, p90Us: 1500 * ms, p99Us: 3000 * ms }
+    const times = { minUs: 600 * ms, meanUs: 1100 * ms, p50Us: 1000 * ms, p90Us: 1500 * ms, p99Us: 3000 * ms }
     return { uri, ops: 200, bytes: 200_000, errors: 0, ...times, ...more }
   }
   const seeing = (...endpoints: object[]) => ({ endpoints, hasEndpointsAlike: true })
@@ -46,6 +46,20 @@ describe('an endpoint', () => {
       'Only for host1, gw3 was slower than the other endpoints: its p50 was 100 ms instead of 6 ms',
     ])
     expect(told([withThird(12)])).toEqual([])
+  })
+
+  it('is not blamed for a queue that may have wandered there, while all gateways were full', () => {
+    const full = (more: object = {}) => ({ minUs: 5000, p99Us: 2e6, ...more })
+    const withQueue = (more?: object, others: object = {}) =>
+      seeing(endpointAt('gw1', 300, full(others)), endpointAt('gw2', 2500, full(more)))
+
+    expect(told([withQueue()])).toEqual([])
+    // Even its first request was slow, unless that had to wait behind the warm-up.
+    expect(told([withQueue({ minUs: 1e6 })])).toHaveLength(1)
+    expect(told([{ ...withQueue({ minUs: 1e6 }), warmup: { ops: 9 } }])).toEqual([])
+    // The other gateway never had such a queue, or was mostly idle.
+    expect(told([withQueue({}, { p99Us: 6e5 })])).toHaveLength(1)
+    expect(told([withQueue({}, { meanUs: 20_000 })])).toHaveLength(1)
   })
 
   it('is not blamed for the slow host that uses it', () => {
