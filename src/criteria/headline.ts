@@ -6,6 +6,7 @@ import type { AnswerPoint, Reading } from './answer-schema.ts'
 import { FINDINGS, type KindValues } from './kinds/table.ts'
 import { metricOf, readingIn } from './metrics.ts'
 import { isCurve, type MetricExpectation } from './outline.ts'
+import { ofMainLoad } from './own-loads.ts'
 import type { StageSummary } from './summary-schema.ts'
 
 /** From this mean size of an operation, people ask for the throughput. */
@@ -57,25 +58,6 @@ export function firstExpected(expect: readonly MetricExpectation[]): MetricExpec
 /** How fast the stage was: its throughput for large operations, else its operations per second. */
 export function speedOf({ metrics, results }: Measured): Reading | undefined {
   return readingIn(metrics, isLarge(results.map(ofMainLoad)) ? 'throughput' : 'ops')
-}
-
-/** Returns an iteration with only the operations, lanes and jobs of its main load, as its metrics have them. Without a neighbour, it stays as it is. */
-export function ofMainLoad(stage: StageSummary): StageSummary {
-  const neighbour = stage.loads?.find(({ isNeighbour }) => isNeighbour)
-  if (neighbour === undefined) return stage
-
-  const agents = stage.agents.map((agent): StageSummary['agents'][number] => {
-    const own = agent.loads?.filter(({ name }) => name !== neighbour.name) ?? []
-    const isPaced = own.some(({ latencyFrom }) => latencyFrom === 'intended_start')
-    return {
-      ...agent,
-      ops: own.length === 0 ? [] : agent.ops,
-      lanes: sum(own, ({ lanes }) => lanes),
-      jobs: agent.jobs && sum(own, ({ jobs = 0 }) => jobs),
-      latencyFrom: isPaced ? 'intended_start' : 'start',
-    }
-  })
-  return { ...stage, agents, ops: (stage.loads ?? []).flatMap((load) => (load === neighbour ? [] : load.ops)) }
 }
 
 function asksForLatency(results: readonly StageSummary[]): boolean {

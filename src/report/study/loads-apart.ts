@@ -1,6 +1,6 @@
 /** Takes a measurement of several loads apart, so that each can be shown as if it had run alone. Pure. */
 
-import { causesOfLoad, type Depth, type Figures, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
+import { type Depth, type Figures, ofLoads, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
 import { joinReadings, type Measurement } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
@@ -26,7 +26,11 @@ export function loadsApart<P extends Measurement>(point: P): LoadApart<P>[] {
     .sort(([a], [b]) => positionOf(a) - positionOf(b))
     .map(([name, runs]) => {
       const depth = depths[positionOf(name)]
-      const own = runs.map(({ stage, load }) => withOnly(load, stage))
+      const own = runs.map(({ stage, load }) => ({
+        ...ofLoads(stage, [load]),
+        seconds: load.seconds,
+        metrics: load.metrics,
+      }))
       return {
         name,
         entries: [...new Set(runs.flatMap(({ load }) => load.entries))],
@@ -50,16 +54,4 @@ function loadsOfEntries({ jobs, ops: all }: StageSummary, depths: readonly Depth
   const countOf = (ops: readonly Figures[]): number => sum(ops, ({ count, errors }) => count + errors)
   const isWhole = loads.length === depths.length && sum(loads, ({ ops }) => countOf(ops)) === countOf(all)
   return isWhole ? loads : []
-}
-
-function withOnly({ name, seconds, entries, ops, metrics }: LoadFigures, stage: StageSummary): StageSummary {
-  const { loads: _, ...whole } = stage
-  const agents = stage.agents.map(({ loads, ...agent }) => {
-    if (loads === undefined) return agent
-
-    const { lanes = 0, jobs, latencyFrom } = loads.find((one) => one.name === name) ?? {}
-    return { ...agent, lanes, jobs, latencyFrom, ops: lanes === 0 ? [] : agent.ops }
-  })
-  const jobs = stage.jobs.filter((job) => entries.includes(job.name))
-  return { ...whole, seconds, ops, metrics, agents, jobs, causes: causesOfLoad(stage, name) }
 }

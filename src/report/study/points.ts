@@ -2,7 +2,6 @@
 
 import {
   type AnswerPoint,
-  causesOfMainLoad,
   type Depth,
   FINDINGS,
   LANES,
@@ -119,7 +118,7 @@ function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly St
     ...load,
     io_rate: load.io_rate?.replace(/^[\d.]+/, (amount) => `${ofEachTarget(Number(amount), load)}`),
     size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results.map(ofMainLoad)) : null),
-    buffered: load.buffered ?? wasBuffered(results.map((one) => ({ causes: causesOfMainLoad(one) }))),
+    buffered: load.buffered ?? wasBuffered(results.map(ofMainLoad)),
     jobs,
     depth: jobs && load.concurrency && Number((Number(load.concurrency) / jobs).toPrecision(6)),
   })

@@ -85,9 +85,7 @@ export function isPaced({ results }: Step): boolean {
 
 /** Tells whether the main load fell behind its fixed rate in at least half of the step's runs. */
 export function missedRate({ results }: Step): boolean {
-  const missed = results.filter(({ causes }) =>
-    isBelowRate(causes.filter(({ code }) => code !== 'NEIGHBOUR_BELOW_RATE')),
-  )
+  const missed = results.map(ofMainLoad).filter(({ causes }) => isBelowRate(causes))
   return missed.length > 0 && 2 * missed.length >= results.length
 }
 
