@@ -14,7 +14,7 @@ function refuse(message: string): never {
   process.exit(2)
 }
 
-// New seeds lie above all fixed ones. test/verdicts/known-limits.ts tells them by the same number.
+// New seeds lie above all fixed ones.
 const seed = Number(process.env.PACELINE_TEST_FIRST_SEED ?? randomInt(100_000, 100_000_000))
 if (!Number.isSafeInteger(seed) || seed < 1) refuse('PACELINE_TEST_FIRST_SEED must be a whole number above 0.')
 

@@ -25,6 +25,11 @@ export const readingSchema = z.object({
   value: number.describe(
     'the median of all iterations, or the [worst value](../guide/results.md#the-answer-of-a-stage) for metrics such as `max`',
   ),
+  atLeast: number
+    .optional()
+    .describe(
+      'the lower bound, if only [bounds](../guide/failover.md#the-longest-pause) are known. `value` is then the upper one',
+    ),
   unit: unitSchema,
   lowest: number.optional().describe('the range of the values, if there are several iterations'),
   highest: number.optional().describe('the range of the values, if there are several iterations'),

@@ -7,15 +7,17 @@ import type { z } from 'zod'
 import type { CauseRows } from '../work/results/cause-row.ts'
 import type { StageResult } from '../work/types.ts'
 import type { Unit } from './answer-schema.ts'
+import type { Bounds } from './bounds.ts'
 import type { Cause } from './causes/cause.ts'
 import type { CheckRule } from './check-schema.ts'
 import type { Load } from './load.ts'
 import type { CommonStage, Figures } from './stage-schema.ts'
 import type { Table } from './table.ts'
 
+export { atLeast, type Bounds, exactly } from './bounds.ts'
 export { type Cause, causeMakerOf, failure, rowsAbout, sentenceFrom } from './causes/cause.ts'
 export type { Check } from './check-schema.ts'
-export { describePauses, feltPauseMs } from './pause-sentence.ts'
+export { describePauses, pauseBounds } from './pause-bounds.ts'
 export type { Column, Row, Table } from './table.ts'
 
 /** The values of a kind's `fields`. */
@@ -95,8 +97,6 @@ export interface Findings<Own = object> {
   isNoMeasurement?(stage: Own): boolean
   /** It stops waiting for a call to a file system at `op_timeout`, so such a hang may have been longer than measured. */
   givesUpOnFiles?(stage: Own): boolean
-  /** Stages of this type don't report single failures, so nobody finds the outages that they make. */
-  hidesFailures?(type: string): boolean
   /** An iteration of this type and load may end without an operation. Other measured ones then fail. */
   mayBeEmpty?(type: string, load: Load): boolean
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
@@ -135,25 +135,14 @@ export interface MetricOf<Stage> {
   /** Of a latency: if more than this share (0..1) of the operations had no answer, the true value may be any higher one. */
   readonly tail?: number
   /**
-   * For a metric that counts faults: what is certain if `ofStage` has no value. Null if the iteration doesn't look for this fault.
-   * A limit for such a metric applies to every run and round.
+   * In place of `ofStage`, for a metric that counts faults. Null if the iteration doesn't look for this fault. The metric's value is the
+   * upper bound, and it has none if that is open. A limit for such a metric applies to every run and round.
    */
-  atLeast?(stage: Stage, op: string | null): number | null
-  /** Why `ofStage` has no value: a cause of causes/limits.ts. */
-  whyUnknown?(stage: Stage): {
-    code: `LIMIT_${'STILL_OPEN' | 'STILL_FAILING' | 'NOT_BACK' | 'NO_LEVEL'}`
-    values?: Cause['values']
-  }
-  /** What nobody has looked for in this iteration, such as "outages". */
-  leftOut?(stage: Stage): string | undefined
+  bounds?(stage: Measured<Stage>, op: string | null): Bounds | null
   /** Values up to this one aren't noticed, so they show as 0 and a lower limit can't be checked. */
   readonly resolution?: number
   /** The highest value that this iteration may have missed, if that can be more than `resolution`. */
   unnoticed?(stage: Stage, op: string | null): number
-  /** What the value would be if failures that may belong together did. A limit must be above that too. */
-  ifJoined?(stage: Stage, op: string | null): number
-  /** How many percent of the operations a fault must break, so that it can't meet this limit unnoticed. */
-  covers?(stage: Stage, op: string | null, limit: number): number | undefined
   /** Although a stage has a value, it is only judged by it if its kind says so. */
   readonly isSecondary?: true
   /**

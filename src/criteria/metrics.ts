@@ -5,11 +5,12 @@ import { sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
 import { PAUSE_MS_MIN } from '../work/results/spans.ts'
 import { timedIn } from '../work/results/stats.ts'
-import { coveredPercent } from '../work/results/streaks.ts'
 import { USUAL_TIMES } from '../work/results/usual-time.ts'
 import type { Reading } from './answer-schema.ts'
-import { type Measured, type MetricOf, ofWholeStage } from './findings.ts'
+import { atLeast, type Bounds, describeBounds, exactly } from './bounds.ts'
+import type { Measured, MetricOf } from './findings.ts'
 import { FINDINGS, KIND_METRICS } from './kinds/table.ts'
+import { endsDisturbed, pauseBounds } from './pause-bounds.ts'
 import type { Figures } from './stage-schema.ts'
 import type { StageSummary } from './summary-schema.ts'
 
@@ -84,41 +85,23 @@ const COMMON_METRICS = {
   },
 } as const satisfies Readonly<Record<string, Metric>>
 
-/** Returns an iteration's pauses and outages: those of the operation `op`, or all of them if it is null. */
-export function interruptionsOf(
-  { pauses, partialOutages = [] }: Pick<StageSummary, 'pauses' | 'partialOutages'>,
-  op: string | null = null,
-): StageSummary['pauses'] {
-  return [...pauses, ...partialOutages].filter((one) => op === null || one.op === op)
-}
+/** The longest recovery after a command, in seconds. Null if the iteration has no commands, or for a single operation. */
+function recoveryBounds({ recoveries, ...stage }: Measured<StageSummary>, op: string | null): Bounds | null {
+  if (recoveries === undefined || op !== null) return null
 
-/** Whether the stage ended while operations still failed or hung. Then nobody knows how long the storage needs to recover. */
-export function endsDisturbed({ disturbances = [] }: Pick<StageSummary, 'disturbances'>): boolean {
-  return disturbances.some(({ kind, isOpen }) => isOpen && kind !== 'slow')
-}
+  const seconds = Math.max(0, ...recoveries.map(({ ms }) => ms ?? 0)) / 1000
+  if (endsDisturbed(stage)) return atLeast(seconds, { code: 'LIMIT_STILL_FAILING' })
 
-function longestSeconds(spans: readonly { readonly ms: number | null }[]): number {
-  return Math.max(0, ...spans.map(({ ms }) => ms ?? 0)) / 1000
-}
-
-/**
- * Returns how many percent of the operations an outage must break to be noticed within `limit` seconds. Each agent looks for outages of
- * each kind by itself. So the rarest kind decides, on the agent that tries it most.
- */
-function coveredIn({ ops, agents, seconds }: StageSummary, op: string | null, limit: number): number | undefined {
-  const ofAgents = agents.flatMap((agent) => agent.ops)
-  const tried = ops
-    .filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
-    .map((kind) => Math.max(0, ...ofAgents.map((one) => (one.op === kind.op ? one.count + one.errors : 0))))
-
-  return tried.length === 0 || seconds === 0 ? undefined : coveredPercent((limit * Math.min(...tried)) / seconds)
+  const command = recoveries.find(({ ms }) => ms === null)?.name
+  if (command !== undefined) return atLeast(seconds, { code: 'LIMIT_NO_LEVEL', values: { command } })
+  return recoveries.some(({ isOpen }) => isOpen) ? atLeast(seconds, { code: 'LIMIT_NOT_BACK' }) : exactly(seconds)
 }
 
 const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest period in which all operations of one type, or all operations on certain objects, hung or failed. It has no value if the stage ends during a pause, or if a longer pause may have gone unnoticed',
+      'longest period in which all operations of one type, or all operations on certain objects, hung or failed. If only bounds are known, it is the upper one. It has no value if that is open, as when the stage ends during a pause',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -131,21 +114,7 @@ const PAUSE_METRICS = {
         : ops.filter((one) => (op ?? one.op) === one.op)
       return Math.max(0, ...own.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us))) / 1e6
     },
-    ifJoined: ({ causes }, op) => {
-      const own = causes.filter(({ code, values }) => code === 'OUTAGE_UNSURE' && (op === null || values.op === op))
-      return Math.max(0, ...own.map(({ values }) => Number(values.seconds)))
-    },
-    covers: coveredIn,
-    leftOut: ({ longestOutageMs }) => (longestOutageMs === undefined ? 'outages' : undefined),
-    atLeast: (stage, op) => (stage.watchesPauses ? longestSeconds(interruptionsOf(stage, op)) : null),
-    ofStage: (stage, op) => {
-      const longest = longestSeconds(interruptionsOf(stage, op))
-      const mayHide = stage.causes.some(
-        ({ code, values }) => code === 'PAUSE_UNSURE' && Number(values.seconds) > longest,
-      )
-      return stage.watchesPauses && !mayHide && !endsDisturbed(stage) ? longest : null
-    },
-    whyUnknown: (stage) => ({ code: endsDisturbed(stage) ? 'LIMIT_STILL_FAILING' : 'LIMIT_STILL_OPEN' }),
+    bounds: pauseBounds,
   },
   recovery: {
     title: 'recovery',
@@ -157,17 +126,7 @@ const PAUSE_METRICS = {
     isSecondary: true,
     resolution: 1,
     unnoticed: ({ recoveries = [] }) => Math.max(0, ...recoveries.map(({ sampleMs = 0 }) => sampleMs / 1000)),
-    atLeast: ({ recoveries }, op) => (recoveries === undefined || op !== null ? null : longestSeconds(recoveries)),
-    ofStage: ofWholeStage(({ recoveries, ...stage }) =>
-      recoveries?.every(({ ms, isOpen }) => ms !== null && !isOpen) && !endsDisturbed(stage)
-        ? longestSeconds(recoveries)
-        : null,
-    ),
-    whyUnknown: ({ recoveries = [], ...stage }) => {
-      if (endsDisturbed(stage)) return { code: 'LIMIT_STILL_FAILING' }
-      const name = recoveries.find(({ ms }) => ms === null)?.name
-      return name === undefined ? { code: 'LIMIT_NOT_BACK' } : { code: 'LIMIT_NO_LEVEL', values: { command: name } }
-    },
+    bounds: recoveryBounds,
   },
 } as const satisfies Readonly<Record<string, Metric>>
 
@@ -222,8 +181,14 @@ export function readingsOf(
   reported: readonly Readonly<Record<string, number>>[] = [],
 ): Reading[] {
   const each = stage.ops.map((figures) => ({ op: figures.op, figures }))
-  return Object.entries<Metric>(METRICS).flatMap(([name, { unit, ofOp, ofStage, agents }]) =>
+  return Object.entries<Metric>(METRICS).flatMap(([name, { unit, ofOp, ofStage, bounds, agents }]) =>
     [{ op: null, figures: together }, ...each].flatMap(({ op, figures }) => {
+      const known = bounds?.(stage, op)
+      if (known != null) {
+        const { lower, upper } = known
+        return Number.isFinite(upper) ? { name, op, value: upper, ...(lower < upper && { atLeast: lower }), unit } : []
+      }
+
       const values = op === null ? reported.flatMap((own) => own[name] ?? []) : []
       const added = agents === undefined || values.length === 0 ? null : ADD[agents](values)
       const value = valueOfOp(ofOp, figures) ?? ofStage?.(stage, op) ?? added
@@ -250,22 +215,29 @@ function valueOfOp(ofOp: Metric['ofOp'], figures: Figures | null): number | null
 
 /**
  * Finds the value of the metric `name` for the operation `op`; undefined if there is none. Without `op`, it returns that of the whole
- * iteration, or else that of the only operation that has one. One operation never stands in for a metric that may be a lower bound, such as
- * a pause.
+ * iteration, or else that of the only operation that has one. One operation never stands in for a metric with bounds, such as a pause.
  */
 export function readingIn(readings: readonly Reading[], name: string, op: string | null = null): Reading | undefined {
   const named = readings.filter((one) => one.name === name)
   const ops = named.filter((one) => countsInTotals(one.op ?? ''))
-  const { ofOp, atLeast } = metricOf(name) ?? {}
+  const { ofOp, bounds } = metricOf(name) ?? {}
   // An operation whose pause never ended has no value, and the pause of another one must not stand for it.
-  const stands = op === null && atLeast === undefined && (ops.length === 1 || ofOp === undefined)
+  const stands = op === null && bounds === undefined && (ops.length === 1 || ofOp === undefined)
   return named.find((one) => one.op === op) ?? (stands ? ops[0] : undefined)
 }
 
 /**
- * Formats the value of a metric. A pause or a recovery under a minute is rounded to a tenth of a second: it isn't more exact, and must have
+ * Formats the value of a metric, or its bounds. A pause or a recovery under a minute is rounded to a tenth of a second: it isn't more exact, and must have
  * the same length wherever it is shown.
  */
-export function describeValue({ name, value, unit }: Pick<Reading, 'name' | 'value' | 'unit'>): string {
-  return metricOf(name)?.resolution !== undefined && value < 60 ? formatTenths(value) : formatValue(value, unit)
+export function describeValue({
+  name,
+  value,
+  atLeast: lower = value,
+  unit,
+}: Pick<Reading, 'name' | 'value' | 'atLeast' | 'unit'>): string {
+  const isRounded = metricOf(name)?.resolution !== undefined
+  return describeBounds({ lower, upper: value }, (one) =>
+    isRounded && one < 60 ? formatTenths(one) : formatValue(one, unit),
+  )
 }

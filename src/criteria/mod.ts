@@ -23,7 +23,8 @@ export * from './load.ts'
 export * from './metrics.ts'
 export * from './outline.ts'
 export { isNeighbourBelowRate, ofLoads, ofMainLoad, wasBuffered } from './own-loads.ts'
-export { roundedSeconds } from './pause-fields.ts'
+export { endsDisturbed, interruptionsOf } from './pause-bounds.ts'
+export { type PossiblePause, roundedSeconds } from './pause-fields.ts'
 export {
   agentSchema,
   backInTime,

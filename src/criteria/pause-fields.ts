@@ -7,6 +7,9 @@ const number = z.number()
 
 const span = z.object({ agents: z.array(text), op: text, fromMs: number, ms: number, isOpen: z.boolean() })
 
+const possiblePauseSchema = span.omit({ agents: true }).extend({ why: z.enum(['failures', 'stall']) })
+export type PossiblePause = z.infer<typeof possiblePauseSchema>
+
 /** Fields of an entry in `stages`. */
 export const pauseFields = {
   watchesPauses: z
@@ -21,16 +24,24 @@ export const pauseFields = {
     ),
   longestPauseMs: number
     .default(0)
-    .describe('length of the longest pause, or 0. Unlike the metric `pause`, it ignores `partialOutages`'),
+    .describe(
+      'length of the longest pause, or 0. Unlike the metric `pause`, it ignores `partialOutages` and `possiblePauses`',
+    ),
   partialOutages: z
     .array(span.extend({ hasHung: z.boolean() }))
     .optional()
     .describe(
-      'periods in which only some operations failed or hung. Each has the fields of `pauses`, plus `hasHung` (true if operations hung)',
+      'periods in which an operation hung while others went on. Each has the fields of `pauses`, plus `hasHung`, which is only false in folders of format 12 or older',
     ),
   longestOutageMs: number
     .optional()
     .describe("length of the longest outage, or 0; missing if the stage doesn't look for outages"),
+  possiblePauses: z
+    .array(possiblePauseSchema)
+    .optional()
+    .describe(
+      'the [upper bound](../guide/failover.md#the-longest-pause) of the longest pause of each `op`, if it is above the measured pauses and outages. `why` is `failures`, or the `stall` of an agent. `isOpen` is true if it reaches the end of the load',
+    ),
 }
 
 /** Converts milliseconds to seconds with one decimal, such as 8.1, because pauses are measured to about a tenth of a second. */

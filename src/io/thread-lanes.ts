@@ -7,11 +7,9 @@ import { clockOrigin } from '../shared/system/clock.ts'
 import type { LaneWork } from '../work/lanes/lane-plan.ts'
 import { hasJobs, isWorkload } from '../work/lanes/lane-plan.ts'
 import { Ownership } from '../work/objects/ownership.ts'
-import { OPS } from '../work/operations.ts'
 import { deadServerMs, limitsOfUnmeasuredWork } from '../work/progress.ts'
 import { Random } from '../work/random.ts'
 import { type AgentCause, causeOf } from '../work/results/causes.ts'
-import { OutageTracker } from '../work/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from '../work/types.ts'
 import { ContentPools } from './contents/content.ts'
 import { deleteByName, namesakesLeft } from './kinds/cleanup/by-name.ts'
@@ -90,17 +88,7 @@ interface Outcome {
 }
 
 type Common =
-  | 'job'
-  | 'control'
-  | 'cursors'
-  | 'outages'
-  | 'walks'
-  | 'timing'
-  | 'rows'
-  | 'endpoints'
-  | 'firstBytes'
-  | 'pools'
-  | 'putNotes'
+  'job' | 'control' | 'cursors' | 'walks' | 'timing' | 'rows' | 'endpoints' | 'firstBytes' | 'pools' | 'putNotes'
 
 /** What the lanes of a job share on this thread. */
 interface JobState extends Pick<LaneContext, Common> {
@@ -162,7 +150,6 @@ async function runJob(job: Job): Promise<void> {
     const lanes = job.assignments.map((assignment, at) => createLane(state, assignment, state.boards[at] as Board))
     if (job.usesQueues) {
       state.load = startLoad(state)
-      if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
       const rings = state.load === null ? [] : job.kept.rings
       // Without a load, lanes can't borrow files from their jobs.
       const files = state.load !== null && hasJobs(job.work) ? 1 : job.kept.files
@@ -187,7 +174,6 @@ async function runJob(job: Job): Promise<void> {
     clearInterval(beats)
     news.stop()
     running = null
-    state.outages.unshareList()
     // The C module may have a load even if its lanes could not be started.
     ;(threads ?? native())?.close()
     state.walks.close()
@@ -209,8 +195,6 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
     tls: addresses.tls,
     hasHugeBuffers: state.outcome.hasHugeBuffers === true,
     firstByte: state.firstBytes?.totals() ?? [],
-    failing: state.outages.finish(performance.now() - state.timing.startAt),
-    streaks: state.outages.streaks(performance.now() - state.timing.startAt),
     ...(isDone && { putNotes: state.putNotes }),
     failure,
   }
@@ -231,10 +215,6 @@ function openJob(job: Job, stores: Stores): JobState {
   const timing: Timing = { startAt: 0, toEngineClock: 0 }
   const sendRows = (text: string): void => send({ kind: 'rows', id: job.id, text })
   const boards = job.assignments.map((assignment) => openBoard(assignment, job.slots))
-  const successesOf = (op: string): number => {
-    const at = HEAD.SUCCEEDED + (OPS as readonly string[]).indexOf(op)
-    return boards.reduce((sum, { head }) => sum + (head[at] ?? 0), 0)
-  }
   return {
     job,
     entries: [],
@@ -245,7 +225,6 @@ function openJob(job: Job, stores: Stores): JobState {
     outcome: { failure: null, diagnostics: [], busy: () => 0 },
     stores,
     errors: [],
-    outages: new OutageTracker(successesOf),
     walks: new SharedWalks(),
     timing,
     rows: job.opLog === null ? null : new OpRows(job, job.opLog, timing, sendRows),
@@ -409,7 +388,6 @@ function createLane(state: JobState, assignment: LaneAssignment, board: Board): 
     control,
     cursors: state.cursors,
     errors: counter,
-    outages: state.outages,
     random: new Random(laneSeed(context, assignment.index)),
     pools: state.pools,
     walks: state.walks,

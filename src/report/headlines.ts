@@ -17,7 +17,7 @@ import {
   speedOf,
   VERDICTS,
 } from '../criteria/mod.ts'
-import { isWatchedInFull } from '../criteria/pause-sentence.ts'
+import { isWatchedInFull } from '../criteria/pause-bounds.ts'
 import { curveOf, isSize, linesIn, type Measurement } from '../results/mod.ts'
 import { formatMeasured, formatShare, formatValue, listed, plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
@@ -203,14 +203,15 @@ function figuresOf({ headline, chosen }: ChartedPart): Pick<Headline, 'load' | '
 }
 
 /** "12,700 ops/s", "263 MiB/s", "mean 6.49 ms", "get p99 12.7 ms". */
-export function figureIn({ name, op, value, unit }: Reading, results: readonly StageSummary[]): Figure {
+export function figureIn(reading: Reading, results: readonly StageSummary[]): Figure {
+  const { name, op, value, unit } = reading
   const ops = new Set(results.flatMap((one) => one.ops.map((figures) => figures.op)).filter(countsInTotals))
   const of = op === null || (ops.size === 1 && ops.has(op)) ? '' : `${op} `
   if (name === 'ops') {
     const rate = formatValue(value, unit)
     return { value: rate, label: `${of}ops/s`, text: `${of}${rate} ops/s` }
   }
-  const shown = valueText({ name, value, unit }, results)
+  const shown = valueText(reading, results)
   const title = metricOf(name)?.title ?? name
   const label = of + (name === 'mean' ? 'mean latency' : title)
   return { value: shown, label, text: `${of}${name === 'throughput' ? '' : `${title} `}${shown}` }

@@ -80,14 +80,20 @@ function worstLines({ points, chosen, judged, expect, headline }: ChartedPart): 
   const turns = points.filter(({ isChosen }) => isChosen)
   const all = turns.flatMap((turn) => turn.results.map((result) => ({ turn, result })))
   const limited = expect.flatMap(({ metric, op }) => {
-    const { takesWorst, atLeast, better, title, unit = 'count' } = metricOf(metric) ?? {}
-    const values = all.map(({ result }) => readingIn(result.metrics, metric, op)?.value ?? atLeast?.(result, op) ?? 0)
+    const { takesWorst, bounds, better, title, unit = 'count' } = metricOf(metric) ?? {}
+    const readings = all.map(
+      ({ result }) =>
+        readingIn(result.metrics, metric, op) ?? { name: metric, value: bounds?.(result, op)?.lower ?? 0, unit },
+    )
+    const values = readings.map(({ value }) => value)
     const value = Math.max(...values)
+    const worst = readings[values.indexOf(value)]
     const { turn, result } = all[values.indexOf(value)] ?? {}
     const isNamed = turn === chosen && turn.results.length === 1 && metric === headline?.name
-    if (!takesWorst || better !== 'lower' || isNamed || values.every((one) => one === value)) return []
+    if (worst === undefined || !takesWorst || better !== 'lower' || isNamed || values.every((one) => one === value))
+      return []
     return {
-      text: `${op === null ? '' : `${op} `}${title}: worst in ${result?.name}, with ${describeValue({ name: metric, value, unit })}`,
+      text: `${op === null ? '' : `${op} `}${title}: worst in ${result?.name}, with ${describeValue(worst)}`,
     }
   })
   const [most] = turns.toSorted((a, b) => failedIn(b) - failedIn(a))
@@ -156,9 +162,10 @@ function mainReadings({ main, headline }: ChartedPart, point: Measurement): Read
   )
 }
 
-function figureOf({ name, value, unit }: Reading, { chosen }: ChartedPart): Figure {
+function figureOf(reading: Reading, { chosen }: ChartedPart): Figure {
+  const { name, unit } = reading
   const label = metricOf(name)?.title ?? name
-  const shown = valueText({ name, value, unit }, chosen.results)
+  const shown = valueText(reading, chosen.results)
   const text = label === unit ? `${shown} ${unit}` : name === 'throughput' ? shown : `${label} ${shown}`
   return { value: shown, label, text }
 }

@@ -10,12 +10,11 @@ import type { TimeLimits } from './progress.ts'
 import type { RateSpec } from './rates.ts'
 import type { Failing, Throttling } from './results/failing.ts'
 import type { LatencyBins } from './results/latency-bins.ts'
-import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { Row } from './results/rows.ts'
 import type { DraftOf, EditionOf } from './results/so-far.ts'
-import type { Pause } from './results/spans.ts'
+import type { Outage, Pause } from './results/spans.ts'
 import type { Safeguards } from './safeguards.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
@@ -479,9 +478,11 @@ export interface MakeUpCrew {
 export interface StageResult extends CommonResults {
   /** The times in which no operation of one kind succeeded. Missing if the stage doesn't look for pauses. */
   readonly pauses?: readonly Pause[]
-  /** The times in which some objects couldn't be used while others could. Missing if the stage doesn't look for outages. */
+  /** The operations that hung while others went on. Missing if the stage doesn't look for them. */
   readonly partialOutages?: readonly Outage[]
-  /** When operations failed. Missing if none did, or if the stage doesn't look for outages. */
+  /** The times that may hide a pause, because the agent stood still in them. Missing if there are none. */
+  readonly stalls?: readonly Pause[]
+  /** When operations failed. Missing if none did, or if the stage doesn't look for pauses. */
   readonly failing?: Failing
   /** When requests were throttled and retried. Missing if none was, and up to format 10. */
   readonly throttling?: Throttling

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { atLeast, type Bounds, exactly, formatBounds, judgeBounds } from '../../src/criteria/bounds.ts'
+import { atLeast, type Bounds, describeBounds, exactly, judgeBounds } from '../../src/criteria/bounds.ts'
 import { formatSeconds, formatTenths } from '../../src/shared/format.ts'
 
 const why = { code: 'LIMIT_STILL_OPEN' } as const
@@ -28,10 +28,10 @@ test('a limit of "below 0" means none', () => {
 })
 
 test('bounds read as one value, a range, or "at least"', () => {
-  expect(formatBounds(exactly(6.9), formatTenths)).toBe('6.9 s')
-  expect(formatBounds({ lower: 6.9, upper: 6.92 }, formatTenths)).toBe('6.9 s')
-  expect(formatBounds(RANGE, formatTenths)).toBe('2 to 15 s')
-  expect(formatBounds(atLeast(3.9), formatTenths)).toBe('at least 3.9 s')
-  expect(formatBounds({ lower: 0.8, upper: 15 }, formatSeconds)).toBe('800 ms to 15.0 s')
-  expect(formatBounds({ lower: 65, upper: 125 }, formatSeconds)).toBe('1m 05s to 2m 05s')
+  expect(describeBounds(exactly(6.9), formatTenths)).toBe('6.9 s')
+  expect(describeBounds({ lower: 6.9, upper: 6.92 }, formatTenths)).toBe('6.9 s')
+  expect(describeBounds(RANGE, formatTenths)).toBe('2 to 15 s')
+  expect(describeBounds(atLeast(3.9), formatTenths)).toBe('at least 3.9 s')
+  expect(describeBounds({ lower: 0.8, upper: 15 }, formatSeconds)).toBe('800 ms to 15.0 s')
+  expect(describeBounds({ lower: 65, upper: 125 }, formatSeconds)).toBe('1m 05s to 2m 05s')
 })

@@ -108,7 +108,7 @@ describe('two agents', () => {
     server.reset({ refusesPuts: /\.0\.0\.0\.dat$/ })
     const { code, integrity, load } = await onS3({ ...INTEGRITY, duration: '4s', expect: { pause_below: '1m' } })
     expect({ code, integrity }).toMatchObject({ code: 7, integrity: NO_ALARM })
-    expect(load?.partialOutages).toContainEqual(expect.objectContaining({ op: 'write', isOpen: true }))
+    expect(load?.possiblePauses).toContainEqual(expect.objectContaining({ op: 'write', isOpen: true }))
     expect(server.repeatedPuts).toEqual([])
   })
 

@@ -97,23 +97,6 @@ describe('a failover test that misses its rate', () => {
   })
 })
 
-it('a higher rate shows that single failures were no outage', async () => {
-  const run = (rate: number): Promise<Ran> => {
-    const plan = `target: ${TARGET}
-workload: [{ op: put, path: new/, object_size: 1KiB }]
-stages: [{ type: execute, duration: 10s, io_rate: { iops: ${rate}, distribution: fixed }, expect: { pause_below: 3s } }]`
-    return runKnown('run plan.yaml --agents 1', { ms: 1, deniesEveryMs: 1000 }, {}, plan)
-  }
-
-  const before = await run(15)
-  expect(before.codes, before.printed).toContain('OUTAGE_UNSURE')
-  expect(before.printed).toContain('to rule out an outage')
-
-  const after = await run(150)
-  expect(after.codes).not.toContain('OUTAGE_UNSURE')
-  expect(after.printed).not.toContain('to rule out an outage')
-})
-
 it('deletes that would run out of objects last at a lower rate', async () => {
   const run = (rate: number): Promise<Ran> => {
     const plan = `target: ${TARGET}

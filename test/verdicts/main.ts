@@ -5,7 +5,6 @@ import { parseArgs } from 'node:util'
 import { mistakeAfterCut } from './cut-off.ts'
 import { type History, historyOf, inWords, planOf } from './history.ts'
 import { mistakeInTotals } from './kills.ts'
-import { knownLimitOf, mostKnownIn, NEW_SEEDS_FROM } from './known-limits.ts'
 import { wrongLengthIn } from './lengths.ts'
 import { loadWorld } from './load.ts'
 import { mistakeInRows } from './rows.ts'
@@ -15,8 +14,6 @@ import type { Played } from './world.ts'
 
 interface Judged {
   readonly mistake: string | null
-  /** The known limit that explains the mistake. */
-  readonly known?: string | null
   /** Null if the product gave no verdict. */
   readonly played: (Played & { readonly truth: Truth }) | null
 }
@@ -31,7 +28,7 @@ const { values } = parseArgs({
     trace: { type: 'boolean', default: false },
     // Only histories whose kind contains this text, such as "integrity" or "heals in part".
     only: { type: 'string', default: '' },
-    // Ends at the first mistake, also if it is a known limit.
+    // Ends at the first mistake.
     bail: { type: 'boolean', default: false },
   },
 })
@@ -51,7 +48,7 @@ function wholeNumber(flag: string, text: string): number {
   process.exit(2)
 }
 
-async function judge(history: History, isNew = false): Promise<Judged> {
+async function judge(history: History): Promise<Judged> {
   try {
     const played = await play(history)
     if (history.cutOff !== undefined) {
@@ -75,20 +72,19 @@ async function judge(history: History, isNew = false): Promise<Judged> {
       wrongLengthIn(played, history) ??
       mistakeIn(played.summary, truth) ??
       mistakeInRecord(played.record, truth, history)
-    const known = isNew && mistake !== null && inTotals === null ? knownLimitOf(history, played, truth) : null
-    return { mistake, known, played: { ...played, truth } }
+    return { mistake, played: { ...played, truth } }
   } catch (error) {
     if (values.trace) console.error(error)
     return { mistake: `no verdict (${String(error).replace(/\s+/g, ' ').slice(0, 160)})`, played: null }
   }
 }
 
-function tell(history: History, { mistake, known, played }: Judged): void {
+function tell(history: History, { mistake, played }: Judged): void {
   const lowering = played?.summary.checks.flatMap(({ name, verdict }) => (verdict === 'passed' ? [] : name)) ?? []
   const checks = lowering.length === 0 ? '' : ` [${[...new Set(lowering)].join(', ')}]`
   const why = played === null ? '' : `: ${played.truth.why}`
   const result = `${mistake ?? played?.summary.verdict}${checks}${why}`
-  const word = mistake === null ? 'right' : known ? `known limit "${known}":` : 'WRONG'
+  const word = mistake === null ? 'right' : 'WRONG'
   say(`${word} seed=${history.seed} (${history.story}) ${result}. ${inWords(history)}`)
 }
 
@@ -115,7 +111,7 @@ function trace({ hits, summary }: Played): void {
   for (const stage of summary.stages) {
     say(`${stage.name}: ${stage.ops.map(({ op, count, errors }) => `${count} ${op}, ${errors} failed`).join('; ')}`)
     for (const [key, value] of Object.entries(stage))
-      if (/^(disturbances|pauses|partialOutages|recoveries|unseen|notes)$/.test(key))
+      if (/^(disturbances|pauses|partialOutages|possiblePauses|recoveries|unseen|notes)$/.test(key))
         say(`  ${key}: ${JSON.stringify(value)}`)
   }
   for (const { name, result, verdict, text } of summary.checks) say(`${name}: ${result}, ${verdict}. ${text}`)
@@ -127,35 +123,31 @@ async function many(): Promise<number> {
   const until = started + 1000 * limitOf('--seconds', values.seconds)
   const runs = limitOf('--runs', values.runs ?? (values.seconds === undefined ? '1000' : undefined))
   const from = wholeNumber('--from', values.from)
-  const tallies = new Map<string, { all: number; open: number; known: number; wrong: number }>()
-  const total = { all: 0, open: 0, known: 0, wrong: 0 }
+  const tallies = new Map<string, { all: number; open: number; wrong: number }>()
+  const total = { all: 0, open: 0, wrong: 0 }
   for (let seed = from; total.all < runs && Date.now() < until && !(values.bail && total.wrong > 0); seed++) {
     const history = historyOf(seed)
     if (total.all === 0 && seed > from + 100_000) throw new Error(`No kind of history contains "${values.only}"`)
     if (!kindOf(history).includes(values.only)) continue
-    const judged = await judge(history, from >= NEW_SEEDS_FROM && !values.bail)
+    const judged = await judge(history)
     const truth = judged.played?.truth
-    const tally = tallies.get(kindOf(history)) ?? { all: 0, open: 0, known: 0, wrong: 0 }
+    const tally = tallies.get(kindOf(history)) ?? { all: 0, open: 0, wrong: 0 }
     tallies.set(kindOf(history), tally)
     for (const counts of [tally, total]) {
       counts.all++
       if (truth?.best === 'passed' && truth.worst !== 'passed') counts.open++
-      if (judged.known) counts.known++
-      else if (judged.mistake !== null) counts.wrong++
+      if (judged.mistake !== null) counts.wrong++
     }
     if (judged.mistake !== null) tell(history, judged)
   }
   const row = (name: string, cells: readonly (string | number)[]): boolean =>
     say(name.padEnd(44) + cells.map((cell) => String(cell).padStart(11)).join(''))
-  row('', ['histories', 'either way', 'known', 'wrong'])
+  row('', ['histories', 'either way', 'wrong'])
   for (const kind of [...tallies.keys()].sort()) row(kind, Object.values(tallies.get(kind) ?? {}))
   row('all', Object.values(total))
   say(
     `${total.all} histories from seed ${from} in ${((Date.now() - started) / 1000).toFixed(1)} s: ${total.wrong} wrong`,
   )
-  const most = mostKnownIn(total.all)
-  const areTooMany = total.known > most
-  if (total.known > 0) say(`${areTooMany ? 'TOO MANY: ' : ''}${total.known} met a known limit; at most ${most} may`)
-  if (total.wrong + total.known > 0) say('Replay one with: npm run lab -- verdicts --seed SEED --trace')
-  return total.wrong + (areTooMany ? total.known : 0)
+  if (total.wrong > 0) say('Replay one with: npm run lab -- verdicts --seed SEED --trace')
+  return total.wrong
 }

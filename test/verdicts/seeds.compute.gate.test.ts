@@ -6,10 +6,10 @@ import { root, run } from '../sim/mutate.ts'
 describe('histories that were judged wrongly', () => {
   const TWO_FAULTS = /(a second fault|faults in a row).*execute \(get, put\)/
   const HISTORIES = [
-    ['tells two faults apart in a slow mix of gets and puts', 2000067, TWO_FAULTS],
-    ['tells two faults apart in a slow mix of gets and puts', 5880, TWO_FAULTS],
+    ['keeps two faults apart in the lower bound of a slow mix', 2000067, TWO_FAULTS],
+    ['keeps two faults apart in the lower bound of a slow mix', 5880, TWO_FAULTS],
     ['ends a pause if the object that hangs next has worked since', 171, /before the command\) doubtful/],
-    ['has no doubt about a calm that follows a short fault', 20874, /faults in a row\) passed/],
+    ['bounds a short fault and a later one', 20874, /faults in a row\)/],
     ['ends a pause although no get is due for a while', 5019, /^[^)]*\) not_met/],
     ['finds a pause after a short hang of 64 lanes', 33201, /^[^)]*\) passed/],
     ['sees that errors have stopped, although a backlog ends with the last one', 30072, /^[^)]*\) passed/],
@@ -29,12 +29,4 @@ describe('histories that were judged wrongly', () => {
     expect(line).toMatch(/^right /)
     expect(line).toMatch(wanted)
   })
-})
-
-it('counts a known limit among new seeds, but not in the hunt for a planted bug', async () => {
-  const words = ['test/verdicts/main.ts', '--from', '700091', '--runs', '1']
-  const [counted, strict] = await Promise.all([run(words, root), run([...words, '--bail'], root)])
-
-  expect(counted.text).toMatch(/^known limit "Two faults count as one pause": seed=700091/)
-  expect([counted.code, strict.code]).toEqual([0, 1])
 })

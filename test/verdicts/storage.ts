@@ -12,11 +12,6 @@ export interface Hit {
   readonly fault: Fault
   /** The host in its URL, and its method. With one endpoint, each agent has a host of its own. */
   readonly sender: string
-  /**
-   * The fault in which its object last failed for this sender, if none of the sender's failed objects has worked since.
-   * The requests are then the same as if that fault had lasted until now.
-   */
-  readonly continues: Fault | null
   readonly fromMs: number
   untilMs: number
 }
@@ -76,8 +71,6 @@ export class Storage {
   readonly #objects = new Map<string, { readonly body: Buffer; readonly version: number }>()
   /** For each name, a number in 0..1 that says to which shares it belongs. */
   readonly #places = new Map<string, number>()
-  /** By sender, then by path: the objects that have failed since one of them last worked. */
-  readonly #failed = new Map<string, Map<string, Fault>>()
   #versions = 0
   #load: { readonly startAt: number; readonly faults: readonly Fault[]; readonly hits: Hit[] } | null = null
 
@@ -101,7 +94,6 @@ export class Storage {
   /** `startAt`: when the load began. `hits` gets the requests that meet the faults. */
   begin(startAt: number, faults: readonly Fault[], hits: Hit[]): void {
     this.#load = { startAt, faults, hits }
-    this.#failed.clear()
   }
 
   /** Faults that never heal end with their run, so that the verdict can't rely on a later one, or on the audit. */
@@ -126,12 +118,11 @@ export class Storage {
       (isFixed || this.#load === null ? QUICK_MS : (1000 * lanes) / rate) * this.#random.between(0.9, 1.1)
     const fault = faults.find((one) => this.#isIn(one, request))
     const sender = `${agent} ${request.method}`
-    const continues = this.#follow(sender, request.path, fault)
     // Before an agent renews its lock, it asks whether the bucket has versions. That meets the faults too, but is no part of the load.
     const isOfLoad = request.query !== 'versioning='
     const note = (): void => {
       if (fault === undefined || !isOfLoad) return
-      line.hit = { fault, sender, continues, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
+      line.hit = { fault, sender, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
       this.#load?.hits.push(line.hit)
     }
     if (fault?.effect !== 'wrong data') note()
@@ -161,20 +152,6 @@ export class Storage {
     after(QUICK_MS, () => {
       if (line.isOpen) reply(operation, isDown ? refusal(503) : this.#perform(operation.request))
     })
-  }
-
-  /** Notes what a request meets, and returns its `continues`. */
-  #follow(sender: string, path: string, fault: Fault | undefined): Fault | null {
-    const failed = this.#failed.get(sender) ?? new Map<string, Fault>()
-    this.#failed.set(sender, failed)
-    const earlier = failed.get(path) ?? null
-
-    if (fault?.effect === 'errors') {
-      failed.set(path, fault)
-      return earlier
-    }
-    if (earlier !== null) failed.clear()
-    return null
   }
 
   #isIn({ share, isRandom }: Fault, { path, query }: HttpRequest): boolean {

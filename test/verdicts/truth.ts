@@ -118,7 +118,17 @@ function ofLength(history: History, hits: readonly Hit[]): Truth {
   const { leastMs, mostMs } = lengthOf(history, hits)
   const limitMs = history.limits.pause_below ?? 0
   if (leastMs >= limitMs) return atBest('not_met', 'the longest pause is beyond its limit', ['pause_below'])
+  if (!areClean(history)) return open('the failures after one command may be one outage')
   return mostMs < limitMs ? healthy('each pause is within the limit') : open('the pause is close to its limit')
+}
+
+/** Whether each fault with errors is a pause by itself: all requests fail for long enough, and all work for a while after it. */
+function areClean({ runs }: History): boolean {
+  const faults = runs.flatMap((run) => run.faults)
+  return faults.every(({ effect, share, fromMs, untilMs }) => {
+    const standsAlone = faults.every((other) => other.fromMs <= fromMs || other.fromMs > untilMs + GAP_MS.same)
+    return effect !== 'errors' || (share === 1 && untilMs - fromMs > GAP_MS.same && standsAlone)
+  })
 }
 
 function ofWrongData({ stage, verifies }: History, reads: number): Truth {

@@ -11,7 +11,7 @@ import {
   type StageReport,
   type StartDecision,
 } from '../../src/barrier/mod.ts'
-import { describePauses } from '../../src/criteria/findings.ts'
+import { describePauses, pauseBounds } from '../../src/criteria/findings.ts'
 import { NO_OUTLINE, type RunSummary } from '../../src/criteria/mod.ts'
 import { now as engineNow } from '../../src/io/mod.ts'
 import { resolveContainment } from '../../src/io/system/containment.ts'
@@ -40,6 +40,7 @@ export interface Played {
   readonly rows: readonly TotalRow[]
   /** Only this file may load the product, because the stand-ins must be in place first. */
   readonly describePauses: typeof describePauses
+  readonly pauseBounds: typeof pauseBounds
 }
 
 const LEAD_MS = 25
@@ -129,7 +130,7 @@ class World {
           untilMs: at - this.#startAt,
           ops,
         }))
-      return { summary, record, hits: this.#hits, served: this.#served, rows, describePauses }
+      return { summary, record, hits: this.#hits, served: this.#served, rows, describePauses, pauseBounds }
     } finally {
       for (const agent of this.#agents) await agent.close()
     }

@@ -3,6 +3,7 @@
 import { formatCount, formatMicroseconds, formatShare, formatValue, listed, withoutZeros } from '../../shared/format.ts'
 import { type CauseValues, fillIn } from '../../work/results/cause-row.ts'
 import type { AnswerPoint } from '../answer-schema.ts'
+import { describeBounds } from '../bounds.ts'
 import { metricOf } from '../metrics.ts'
 import type { MetricExpectation } from '../outline.ts'
 import { roundedSeconds } from '../pause-fields.ts'
@@ -40,14 +41,12 @@ export type LimitValues = Where & {
   limit: number
   /** Missing if it is unknown. */
   value?: number | undefined
-  /** In place of `value`: the true one is this or more. */
+  /** The lower bound, if only bounds are known. `value` is then the upper one, and missing if that is open. */
   atLeast?: number | undefined
   /** The operation that the value is of, if the limit doesn't name it. */
   worstOp?: string | undefined
-  /** What nobody has looked for. */
+  /** What nobody has looked for. Only in folders of format 12 or older. */
   leftOut?: string | undefined
-  /** An outage of fewer percent of the operations may have gone unnoticed. */
-  coveredPercent?: number | undefined
   /** The highest value that the measurement may have missed. */
   missed?: number
 }
@@ -68,10 +67,12 @@ export function valuesOfLimit({ metric, op, side, limit, entry, isOfEachAgent }:
  * operations".
  */
 export function describeReached(values: LimitValues): string {
-  const { metric, limit, atLeast, value = atLeast, worstOp, worstAgent, setting, part } = values
-  if (value === undefined) return metricOf(metric)?.ofOp === undefined ? 'not measured' : 'no operations'
+  const { metric, limit, value, atLeast: lower = value, worstOp, worstAgent, setting, part } = values
+  if (lower === undefined) return metricOf(metric)?.ofOp === undefined ? 'not measured' : 'no operations'
   const where = `${worstAgent === undefined ? '' : ` on ${worstAgent}`}${setting === undefined ? '' : ` at ${stepsText(values)}`}${part === undefined ? '' : ` in ${part}`}`
-  return `${atLeast === undefined ? '' : 'at least '}${shown(asTold(value, limit, metric), metric)}${worstOp ? ` for ${worstOp}s` : ''}${where}`
+  const bounds = { lower, upper: value ?? Number.POSITIVE_INFINITY }
+  const figure = describeBounds(bounds, (one) => shown(asTold(one, limit, metric), metric))
+  return `${figure}${worstOp ? ` for ${worstOp}s` : ''}${where}`
 }
 
 /** A disturbance has the same length in every sentence, unless that would look equal to its limit or cross it. */
@@ -86,18 +87,8 @@ function shown(value: number, metric: string): string {
   return withoutZeros(formatValue(value, unit === 'ops/s' && value >= 100 ? 'count' : unit))
 }
 
-/**
- * Says which outages the measurement for a limit could have noticed: " (covers outages that fail at least 5 % of the operations)". Empty
- * without `coveredPercent`, which most limits lack, and with `leftOut`.
- */
-export function describeCovered({ coveredPercent, leftOut, op = 'operation' }: LimitValues): string {
-  if (coveredPercent === undefined || leftOut !== undefined) return ''
-  return ` (covers outages that fail ${coveredPercent < 100 ? `at least ${coveredPercent} % of the` : 'all'} ${op}s)`
-}
-
 const reached = (values: LimitValues): string =>
-  describeReached(values) +
-  (values.leftOut === undefined ? describeCovered(values) : `, without looking for ${values.leftOut}`)
+  describeReached(values) + (values.leftOut === undefined ? '' : `, without looking for ${values.leftOut}`)
 
 const judged = {
   text: (values: LimitValues) => `${describeLimit(values)}: ${reached(values)}`,
@@ -130,6 +121,9 @@ const NOT_MEASURED = {
   stage: open('this stage did not measure it'),
   range: open('latencies are only told apart up to one hour. Limit the mean instead'),
   lease: open("{iteration} waited for a lease, which isn't the storage's doing. Check the network between the agents"),
+  stall: open(
+    'an agent was suspended or starved of CPU in {iteration}, which is no fault of the storage. Repeat the test with less load on its host',
+  ),
   space: open('{iteration} ended early, to keep space free. Free some, or write less'),
   rate: open('{iteration} missed its io_rate, so the load was lighter than planned'),
 }
@@ -203,7 +197,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](../guide/files.md#timed-writes), because the disk was nearly full\n  - `lease`: the figures are distorted, because a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O",
+    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](../guide/files.md#timed-writes), because the disk was nearly full\n  - `stall`: an agent was suspended or starved of CPU, and the limit lies between the figure with that time and without it\n  - `lease`: the figures are distorted, because a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
@@ -224,9 +218,9 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_OUTAGE_UNSURE: {
     ...open(
-      'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, read a few objects again and again',
+      'the failed operations of {iteration} may be one long outage. If they belong to separate faults, give each its own command',
     ),
-    when: 'so few operations succeeded between failures that there may have been one continuous outage of {missed} s',
+    when: 'some operations of {iteration} failed while others succeeded, and the limit lies between the [bounds of the pause](../guide/failover.md#the-longest-pause)',
   },
   LIMIT_ROUNDED: {
     ...open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
@@ -320,9 +314,3 @@ export const LIMIT_CAUSES = {
     text: noStep,
   },
 } as const
-
-/** Why a value can't show that its limit is met. */
-export interface LimitCause {
-  readonly code: Exclude<keyof typeof LIMIT_CAUSES & `LIMIT_${string}`, 'LIMIT_MET' | 'LIMIT_MISSED'>
-  readonly values?: Readonly<Record<string, string | number>>
-}

@@ -7,7 +7,6 @@ import type { LaneWork } from '../../work/lanes/lane-plan.ts'
 import type { SetShare } from '../../work/objects/selection.ts'
 import type { AgentCause } from '../../work/results/causes.ts'
 import type { TlsUse } from '../../work/results/evidence.ts'
-import type { Suspected } from '../../work/results/outages.ts'
 import type { ReadBack } from '../../work/results/put-check.ts'
 import type { Containment, Failure, StageContext } from '../../work/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
@@ -294,8 +293,6 @@ export interface ThreadFacts {
   /** Only known at the end: see huge-pages.ts. */
   readonly hasHugeBuffers?: boolean
   readonly firstByte: readonly CountedFirstByte[]
-  readonly failing: readonly Suspected[]
-  readonly streaks: readonly Suspected[]
   /** Only at the end. */
   readonly putNotes?: PutNotes
   /** Set if the stage must fail. The code is that of an IoError or a system error. */

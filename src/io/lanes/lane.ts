@@ -5,7 +5,6 @@ import { collectionsIn } from '../../work/objects/collections.ts'
 import { takenAtOnce } from '../../work/objects/shares.ts'
 import type { Random } from '../../work/random.ts'
 import type { AgentCause } from '../../work/results/causes.ts'
-import type { OutageTracker } from '../../work/results/outages.ts'
 import type { Failure, OpName } from '../../work/types.ts'
 import type { ContentPools } from '../contents/content.ts'
 import type { Operation, Purpose } from '../stores/operation.ts'
@@ -78,8 +77,6 @@ export interface LaneContext {
   readonly control: Int32Array
   readonly cursors: Int32Array
   readonly errors: ErrorCounter
-  /** Of all lanes of this thread. */
-  readonly outages: OutageTracker
   readonly random: Random
   readonly pools: ContentPools
   /** Listings that the lanes of this thread share. */

@@ -345,12 +345,6 @@ __attribute__((noinline, cold)) static void forget_handles(Lane *l, double failu
   if (!is_about_one_name) close_held(&l->io);
 }
 
-/** Whether the request's object has failed before, so that its success ends an outage. */
-__attribute__((noinline, cold)) static bool is_watched(const Load *load, const Request *r) {
-  uint32_t key = ((r->part + 1) * 0x9e3779b1u + (uint32_t)(Int)r->number) | 1u << 30;
-  return GET_NOW(AT(_Atomic uint32_t, load, load->watched)[key % WATCHED]) == key;
-}
-
 /** As `isWithin` in work/objects/sizes.ts. JavaScript makes the error. */
 __attribute__((noinline)) static bool has_possible_size(const Load *load, const Request *r) {
   const Part *p = &AT(Part, load, load->parts)[r->part];
@@ -373,7 +367,6 @@ static bool count_plain(Lane *l, const Request *r) {
   Marks *m = l->marks;
   bool is_paced = r->start > 0;
   if (RARELY(r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline)) return false;
-  if (RARELY(GET_NOW(l->load->watching) != 0) && is_watched(l->load, r)) return false;
   bool is_warm = MOSTLY(!l->allowance) ? is_in_warmup(m, r->start, r->begun) : l->is_warm;
   // This one decides when the lane's measured time begins.
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;

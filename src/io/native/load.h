@@ -14,8 +14,6 @@ typedef int64_t At;
 
 #define AT(type, load, at) ((type *)((char *)(load) + (at)))
 
-enum { WATCHED = 1024 };
-
 enum Order { RANDOM, ONCE, STRETCH, FRESH, SKEWED, DRAWN };
 enum Naming { NUMBERED, LISTED, NEW, FOLDERS };
 
@@ -134,8 +132,6 @@ typedef struct {
   At allowed; Int allowed_count;
   Int endpoints, tells_all, held_folders;
   double slow_ms;
-  /** The number of objects that have failed, and a table of WATCHED keys: see WatchList in work/results/outages.ts. */
-  _Atomic Int watching; At watched;
 } Load;
 
 static inline Int largest_block(const Load *load) {

@@ -93,8 +93,6 @@ export class Operation {
   folder: object | null = null
   /** Position of the object in the agent's share of a prepare, of the operation in a log or in its job, or of its step in a training. */
   item = 0
-  /** Of an operation that the C module chose: the key by which it knows the object, see `WatchList`. Otherwise 0. */
-  key = 0
   /** In a stage with `opsMax`: it was chosen for the warm-up, so it doesn't count, however late it begins. */
   isWarm = false
 
@@ -129,7 +127,6 @@ export class Operation {
     this.attempt = 1
     this.retries = 0
     this.movingMs = 0
-    this.key = 0
     this.isWarm = false
     this.variant = 0
     this.isCalledOff = false

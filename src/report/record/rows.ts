@@ -5,7 +5,6 @@ import {
   type Check,
   checkRuleOf,
   checksFrom,
-  describeCovered,
   describeLimit,
   describeReached,
   isExpectation,
@@ -68,7 +67,7 @@ function measuredIn(check: Check, leftOut: Partial<LimitValues> = {}): string {
   if (!isExpectation(check) || values?.metric === undefined) return check.result === 'unchecked' ? '' : check.text
 
   const told = { ...values, ...leftOut } as LimitValues
-  return check.value === undefined ? '' : describeReached(told) + describeCovered(told)
+  return check.value === undefined ? '' : describeReached(told)
 }
 
 /** Returns one step of a load curve for a record: its settings, its figures, and the result of each limit that it must meet. */

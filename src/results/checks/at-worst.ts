@@ -1,4 +1,4 @@
-/** Whether a limit holds although every unseen operation failed, or never ended. figures/at-worst.ts has the values. Pure. */
+/** The upper bound of a figure if every unseen operation failed, or never ended. figures/at-worst.ts has the values. Pure. */
 
 import { type MetricExpectation, mayHaveDoneMore, metricOf, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
@@ -7,26 +7,27 @@ import { countsInTotals } from '../../work/operations.ts'
 const ANY = Number.POSITIVE_INFINITY
 
 /**
- * Tells whether an upper limit holds even if every operation that a lost process didn't report has failed, or never ended. False if there
- * are no such operations, or if their number has no bound.
+ * Returns the value that a latency or the errors have if every operation that a lost process didn't report has failed, or never ended.
+ * Infinite for other limits, if there are no such operations, or if their number has no bound.
  * `results`: the iterations that make the value. `all`: also the rounds before them.
  */
-export function holdsAtWorst(
+export function valueAtWorst(
   expectation: MetricExpectation,
   results: readonly StageSummary[],
   all: readonly StageSummary[],
-): boolean {
-  const { metric, side, limit, isOfEachAgent } = expectation
+): number {
+  const { metric, side, isOfEachAgent } = expectation
   const { ofOp, better, takesWorst } = metricOf(metric) ?? {}
   const open = all.filter((stage) => openAgentsIn(stage).length > 0)
   const isBounded = open.length > 0 && open.every(({ atWorst }) => atWorst !== undefined)
-  if (!isBounded || side !== 'below' || better !== 'lower' || ofOp === undefined || results.length === 0) return false
+  if (!isBounded || side !== 'below' || better !== 'lower' || ofOp === undefined || results.length === 0) return ANY
 
   const subjects = isOfEachAgent ? open.flatMap(openAgentsIn) : [undefined]
-  return subjects.every((agent) => {
+  const ofEach = subjects.map((agent) => {
     const values = results.map((stage) => worstIn(stage, expectation, agent))
-    return (takesWorst ? Math.max(...values) : medianOf(values)) < limit
+    return takesWorst ? Math.max(...values) : medianOf(values)
   })
+  return Math.max(...ofEach)
 }
 
 function openAgentsIn({ unseen = [] }: StageSummary): string[] {

@@ -3,17 +3,22 @@
  *
  * 1. Find the points of the answer that the limit is about. Usually there is one.
  * 2. Read the value of each (limit-evidence.ts), and look for a reason not to trust it (unseen-limits.ts).
- * 3. Compare. With `p99_below: 10ms`, 12 ms break the limit. 8 ms hold it, or leave it unchecked if there is such a cause.
+ * 3. Each such reason widens the bounds of the value, and `judgeBounds` compares them with the limit. With `p99_below: 10ms`, 12 ms
+ *    break the limit. 8 ms meet it, or leave it unchecked if the true value may be higher.
  */
 
 import {
   type Answer,
   type AnswerPoint,
+  atLeast,
+  type Bounds,
   type Cause,
   causeOf,
   describeLimit,
   describeReached,
+  exactly,
   type IterationOutline,
+  judgeBounds,
   type LimitCause,
   type LimitValues,
   type MetricExpectation,
@@ -28,15 +33,8 @@ import {
 import { listed } from '../../shared/format.ts'
 import type { Iteration } from '../figures/points.ts'
 import type { Evidence } from './iteration.ts'
-import { leaseExcuse } from './lease-waits.ts'
-import {
-  coveredPercentOf,
-  evidenceFor,
-  type Measurements,
-  type Scaled,
-  scalingEvidence,
-  whyNoValue,
-} from './limit-evidence.ts'
+import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
+import { withoutOwnWaits } from './own-waits.ts'
 import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './unseen-limits.ts'
 import { missedTurn } from './workers.ts'
 
@@ -52,8 +50,6 @@ export interface Gaps extends MissingWork {
   readonly isUnanswered?: boolean
   /** The agents whose work is missing from a step, if the sweep has no answer because of that. */
   readonly lackedByStep?: string | undefined
-  /** Its agents have looked for outages of a small share of the operations. */
-  readonly seesSmallShares?: boolean
   /** All steps with `agents` that the plan has. */
   readonly scaled?: readonly Scaled[]
 }
@@ -122,8 +118,7 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
     // Several parts may have the same metrics, so each result names its part.
     const part = evidence.worstIn ?? (parts.size > 1 ? point.part : undefined)
 
-    const excusedBy = leaseExcuse(expectation, evidence.value, point.results)
-    const judged = compare(expectation, { ...evidence, excusedBy }, { ...stepValues(point.steps), part })
+    const judged = compare(expectation, evidence, point.results, { ...stepValues(point.steps), part })
     return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
   })
 }
@@ -150,11 +145,11 @@ export function isAbout({ metric, op }: MetricExpectation, { metrics, all }: Cho
   if (readingIn(metrics, metric, op) !== undefined) return true
 
   // If all its gets failed, a point has no latency of gets. It still has their `errors`.
-  const { ofOp, atLeast } = metricOf(metric) ?? {}
+  const { ofOp, bounds } = metricOf(metric) ?? {}
   if (ofOp !== undefined && readingIn(metrics, 'errors', op) !== undefined) return true
 
   // A pause that never ended has no value, but a lower bound.
-  return all.some((iteration) => atLeast?.(iteration, op) != null)
+  return all.some((iteration) => bounds?.(iteration, op) != null)
 }
 
 function wasFinishedByAny({ all }: Chosen): boolean {
@@ -169,20 +164,18 @@ function iterationsOf(points: readonly Chosen[]): StageSummary[] {
 function evidenceWithGaps(
   expectation: MetricExpectation,
   point: Chosen,
-  { planned, seesSmallShares }: Gaps,
+  { planned }: Gaps,
   unfinished: LimitCause | undefined,
 ): Evidence {
   const evidence = evidenceFor(expectation, point, planned)
 
   const gain = unseenGain(expectation, evidence.value, point.results)
-  if (gain !== undefined) return { ...evidence, isLowerBound: true, uncheckedBy: gain }
+  if (gain !== undefined) return { ...evidence, bounds: atLeast(evidence.value ?? 0, gain), uncheckedBy: gain }
 
-  const uncheckedBy = unseenCause(expectation, point) ?? evidence.uncheckedBy ?? unfinished
-  return {
-    ...evidence,
-    uncheckedBy,
-    coveredPercent: seesSmallShares ? coveredPercentOf(expectation, point) : undefined,
-  }
+  // The most specific reason comes first: an iteration that ends in a pause may also have been cut short by it.
+  const isOpen = evidence.bounds?.upper === Number.POSITIVE_INFINITY
+  const ofValue = evidence.uncheckedBy ?? (isOpen ? evidence.bounds?.widenedBy : undefined)
+  return { ...evidence, uncheckedBy: unseenCause(expectation, point) ?? ofValue ?? unfinished }
 }
 
 /** Efficiency compares steps, so it is no value of one point. */
@@ -190,15 +183,14 @@ function judgeScaling(expectation: MetricExpectation, chosen: readonly Chosen[],
   const evidence = scalingEvidence(expectation, gaps.scaled ?? [])
   const uncheckedBy = unfinishedCause(iterationsOf(chosen), gaps) ?? evidence.uncheckedBy
   const steps = gaps.iterations.map(({ result }) => result)
-  const excusedBy = leaseExcuse(expectation, evidence.value, steps)
 
-  const judged = compare(expectation, { ...evidence, uncheckedBy, excusedBy }, stepValues(evidence.steps))
+  const judged = compare(expectation, { ...evidence, uncheckedBy }, steps, stepValues(evidence.steps))
   return { ...judged, into: chosen.at(-1)?.results.at(-1) }
 }
 
 /** No point has what the limit is about, so it is unchecked. */
 function judgeUnmeasured(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged {
-  const judged = compare(expectation, { uncheckedBy: whyUnmeasured(expectation, gaps) }, {})
+  const judged = compare(expectation, { uncheckedBy: whyUnmeasured(expectation, gaps) }, [], {})
 
   // A part that didn't run to its end may be the one that has it.
   const hasEnded = chosen.every(({ isWhole }) => isWhole)
@@ -217,46 +209,51 @@ interface LimitOutcome extends Pick<LimitCause, 'values'> {
   readonly code: LimitCause['code'] | 'LIMIT_MET' | 'LIMIT_MISSED'
 }
 
-/** The one place that decides whether a limit is met. */
-function outcomeOf(
-  expectation: MetricExpectation,
-  { value, isLowerBound, uncheckedBy, excusedBy }: Evidence,
-): LimitOutcome {
+/** Judges the measured bounds, and those that each doubt gives. A limit is only met or broken if all of them say so. */
+function outcomeOf(expectation: MetricExpectation, evidence: Evidence, results: readonly StageSummary[]): LimitOutcome {
+  const { value, bounds, uncheckedBy } = evidence
   if (value === undefined) return uncheckedBy ?? whyNoValue(expectation)
-  if (isWithin(value, expectation)) return uncheckedBy ?? { code: 'LIMIT_MET' }
 
-  // "At least 200 ops/s" may still be above 250. But "at least 12 ms" is never below 10 ms.
-  if (isLowerBound && expectation.side === 'above') return uncheckedBy ?? whyNoValue(expectation)
-  return excusedBy ?? { code: 'LIMIT_MISSED' }
+  const all: Bounds[] = [
+    ...(uncheckedBy === undefined ? [] : [orAnyWorse(value, expectation, uncheckedBy)]),
+    bounds ?? exactly(value),
+    ...withoutOwnWaits(expectation, value, results),
+  ]
+  const judgements = all.map((one) => judgeBounds(one, expectation))
+
+  const open = judgements.find((one) => one.is === 'unchecked')
+  if (open !== undefined) return open.why ?? whyNoValue(expectation)
+  return { code: judgements.every((one) => one.is === 'met') ? 'LIMIT_MET' : 'LIMIT_MISSED' }
 }
 
-function isWithin(value: number, { side, limit }: MetricExpectation): boolean {
-  if (side === 'above') return value > limit
-
-  // `errors_below: 0%` means none.
-  return value < limit || value === 0
+function orAnyWorse(value: number, { side }: MetricExpectation, widenedBy: LimitCause): Bounds {
+  return side === 'below' ? atLeast(value, widenedBy) : { lower: 0, upper: value, widenedBy }
 }
 
-/** Makes the cause of the outcome. `where`: the step and the part that the value is from. */
+/** Makes the cause of the outcome. `results`: the iterations that the value is from. `where`: their step and their part. */
 function compare(
   expectation: MetricExpectation,
   evidence: Evidence,
+  results: readonly StageSummary[],
   where: Partial<LimitValues>,
 ): Omit<Judged, 'into'> {
   const { metric, limit } = expectation
-  const { value, isLowerBound = false, op, worstAgent, leftOut, coveredPercent } = evidence
-  const outcome = outcomeOf(expectation, evidence)
+  const { value: lower, op, worstAgent } = evidence
+  const outcome = outcomeOf(expectation, evidence, results)
   const isMet = outcome.code === 'LIMIT_MET'
 
+  const upper = evidence.bounds?.upper ?? lower
+  const isLowerBound = upper === Number.POSITIVE_INFINITY
   // "At least 0" says nothing.
-  const isKnown = value !== undefined && !(isLowerBound && value === 0)
-  const reached = isLowerBound ? { atLeast: value } : { value }
+  const isKnown = lower !== undefined && !(isLowerBound && lower === 0)
+  const reached = { ...(!isLowerBound && { value: upper }), ...(lower !== upper && { atLeast: lower }) }
   const values: LimitValues = {
     ...valuesOfLimit(expectation),
     ...(isKnown && { ...reached, worstOp: op, worstAgent, ...where }),
-    ...(isMet ? { leftOut, coveredPercent } : outcome.values),
+    ...outcome.values,
   }
-  const figures = { limit, unit: metricOf(metric)?.unit ?? 'count', ...(isKnown && { value, isLowerBound }) }
+  const figure = isKnown && { value: isLowerBound ? lower : (upper ?? lower), isLowerBound }
+  const figures = { limit, unit: metricOf(metric)?.unit ?? 'count', ...figure }
 
   return {
     cause: causeOf(outcome.code, values, { check: keyOf(expectation), ...figures }),

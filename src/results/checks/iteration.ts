@@ -1,6 +1,7 @@
 /** What a check is made from. */
 
 import {
+  type Bounds,
   type Cause,
   type IterationOutline,
   type LimitCause,
@@ -42,19 +43,14 @@ export function unreported({ missing, partial, agents, unseen }: StageSummary, e
 /** What was measured for one limit. */
 export interface Evidence {
   readonly value?: number | undefined
-  readonly isLowerBound?: boolean
+  /** Only if the measurement itself isn't exact. `value` is then the lower bound. */
+  readonly bounds?: Bounds | undefined
   /** The operation that the value is of, if the limit doesn't name it. */
   readonly op?: string | undefined
   /** The agent that the value is of, if there are several. */
   readonly worstAgent?: string | undefined
   /** The run that the value is from, if it is the worst of several. */
   readonly worstIn?: string | undefined
-  /** Why the value can't show that the limit is met. */
+  /** Why the true value may be worse by any amount. If there is no value, why not. */
   readonly uncheckedBy?: LimitCause | undefined
-  /** Why the value can't show that the limit is broken. */
-  readonly excusedBy?: LimitCause | undefined
-  /** What nobody has looked for. */
-  readonly leftOut?: string | undefined
-  /** A fault that breaks fewer percent of the operations may have gone unnoticed. */
-  readonly coveredPercent?: number | undefined
 }

@@ -2,7 +2,10 @@
 
 import {
   type AnswerPoint,
+  atLeast,
+  exactly,
   type Figures,
+  highestOf,
   type IterationOutline,
   type LimitCause,
   type MetricExpectation,
@@ -49,7 +52,7 @@ function measuredFor(
   if (expectation.entry !== undefined) return ofEntry(expectation, expectation.entry, point)
   if (expectation.isOfEachAgent) return ofWorstAgent(expectation, point, planned)
 
-  const countsFaults = metricOf(expectation.metric)?.atLeast !== undefined
+  const countsFaults = metricOf(expectation.metric)?.bounds !== undefined
   if (countsFaults) return ofFaults(expectation, point.all)
 
   return ofTotals(expectation, point)
@@ -98,21 +101,21 @@ function ofReading(expectation: MetricExpectation, { metrics, results }: Measure
 
 /** For pauses, lost objects and the like: the worst of all iterations. One that doesn't know its value still gives a lower bound. */
 function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly StageSummary[]): Evidence {
-  const { atLeast, resolution = 0, unnoticed, ifJoined, ofStage, whyUnknown, leftOut } = metricOf(metric) ?? {}
-  const values = all.map((iteration) => atLeast?.(iteration, op) ?? 0)
-  const value = Math.max(...values)
-  const worstIn = values.some((other) => other < value) ? all[values.indexOf(value)]?.name : undefined
-
-  const open = all.find((iteration) => ofStage?.(iteration, op) == null)
-  if (open !== undefined) {
-    const why: LimitCause = whyUnknown?.(open) ?? { code: 'LIMIT_STILL_OPEN' }
-    return {
-      value,
-      worstIn,
-      isLowerBound: true,
-      uncheckedBy: { ...why, values: { ...why.values, iteration: open.name } },
+  const { bounds: boundsOf, resolution = 0, unnoticed } = metricOf(metric) ?? {}
+  const ofEach = all.map((iteration) => {
+    const own = boundsOf?.(iteration, op) ?? atLeast(0, { code: 'LIMIT_STILL_OPEN' })
+    const widenedBy = own.widenedBy && {
+      ...own.widenedBy,
+      values: { ...own.widenedBy.values, iteration: iteration.name },
     }
-  }
+    return { ...own, widenedBy }
+  })
+  const bounds = highestOf([exactly(0), ...ofEach])
+
+  const value = bounds.lower
+  const isUneven = ofEach.some(({ lower }) => lower < value)
+  const worstIn = isUneven ? all[ofEach.findIndex(({ lower }) => lower === value)]?.name : undefined
+  if (!Number.isFinite(bounds.upper)) return { value, worstIn, bounds }
 
   // A stage without puts has no pause of puts, which proves nothing.
   const hasOperation = op === null || all.some(({ ops }) => ops.some((figures) => figures.op === op))
@@ -123,24 +126,7 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
   if (side === 'below' && value < limit && limit < missed)
     return { uncheckedBy: { code: 'LIMIT_TOO_FINE', values: { missed } } }
 
-  // A slow load may see one outage of 10 s as two of 4 s.
-  const joined = Math.max(0, ...all.map((iteration) => ifJoined?.(iteration, op) ?? 0))
-  if (side === 'below' && value < limit && limit <= joined)
-    return { value, worstIn, uncheckedBy: { code: 'LIMIT_OUTAGE_UNSURE', values: { missed: joined } } }
-
-  return { value, worstIn, leftOut: all.map((iteration) => leftOut?.(iteration)).find((what) => what !== undefined) }
-}
-
-/**
- * Returns how many percent of the operations an outage must fail, so that it can't meet this upper limit on pauses unnoticed. The highest
- * value of the point's iterations counts, which is that of the slowest load. Undefined for other limits.
- */
-export function coveredPercentOf(
-  { metric, op, side, limit }: MetricExpectation,
-  { all }: Measurements,
-): number | undefined {
-  const percents = all.flatMap((iteration) => metricOf(metric)?.covers?.(iteration, op, limit) ?? [])
-  return side === 'below' && percents.length > 0 ? Math.max(...percents) : undefined
+  return { value, worstIn, bounds }
 }
 
 /** An entry's figures are totals of all agents, so a loss means the same for them as for those of the stage. */
@@ -282,7 +268,12 @@ function timeoutsHideLatency(
 }
 
 function asTimedOut(evidence: Evidence, iteration: string): Evidence {
-  return { ...evidence, isLowerBound: true, uncheckedBy: { code: 'LIMIT_TIMED_OUT', values: { iteration } } }
+  return asLowerBound(evidence, { code: 'LIMIT_TIMED_OUT', values: { iteration } })
+}
+
+function asLowerBound(evidence: Evidence, why: LimitCause): Evidence {
+  const { value } = evidence
+  return { ...evidence, uncheckedBy: why, bounds: value === undefined ? undefined : atLeast(value, why) }
 }
 
 /** A histogram counts five hours as one, so its p99 doesn't meet `p99_below: 2h`. The mean comes from an exact sum. */
@@ -298,7 +289,7 @@ function isBeyondRange(
 }
 
 function asBeyondRange(evidence: Evidence): Evidence {
-  return { ...evidence, isLowerBound: true, uncheckedBy: { code: 'LIMIT_NOT_MEASURED', values: { why: 'range' } } }
+  return asLowerBound(evidence, { code: 'LIMIT_NOT_MEASURED', values: { why: 'range' } })
 }
 
 /** Editions and very large reports have coarser histograms. A p99 of 10.2 ms that may be 3.2 % too high is on either side of 10 ms. */

@@ -71,7 +71,7 @@ function wasContinued(name: string, { agents }: StageSummary): boolean {
 }
 
 function isEasierWithLessLoad({ metric, side, entry, isOfEachAgent }: MetricExpectation): boolean {
-  const countsFaults = metricOf(metric)?.atLeast !== undefined || metric === 'errors'
+  const countsFaults = metricOf(metric)?.bounds !== undefined || metric === 'errors'
   if (countsFaults) return false
 
   // An absence lowers the total rate. But it leaves more of the storage to the other agents and entries.

@@ -2,6 +2,7 @@
 
 import {
   isReleased,
+  judgeBounds,
   type LimitCause,
   lacksWork,
   type MetricExpectation,
@@ -14,7 +15,7 @@ import {
 import { listed } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { timedIn } from '../../work/results/stats.ts'
-import { holdsAtWorst } from './at-worst.ts'
+import { valueAtWorst } from './at-worst.ts'
 import { unreported } from './iteration.ts'
 import { type Measurements, missingAgentsCause } from './limit-evidence.ts'
 
@@ -65,7 +66,7 @@ export function unfinishedCause(
  * have broken this limit.
  */
 export function unseenCause(expectation: MetricExpectation, { results, all }: Measurements): LimitCause | undefined {
-  const isSafe = holdsAtWorst(expectation, results, all)
+  const isSafe = isMetUpTo(valueAtWorst(expectation, results, all), expectation)
   return doubtAbout(all, (one, stage) => !(isSafe && mayHaveDoneMore(one)) && couldBreak(one, expectation, stage))
 }
 
@@ -78,10 +79,19 @@ export function unseenGain(
   value: number | undefined,
   all: readonly StageSummary[],
 ): LimitCause | undefined {
-  if (value === undefined || value > expectation.limit) return undefined
+  if (value === undefined) return undefined
 
-  const mayReach = all.filter((stage) => value >= expectation.limit * seenShare(stage))
+  const mayReach = all.filter((stage) => {
+    const share = seenShare(stage)
+    const upper = share > 0 ? value / share : Number.POSITIVE_INFINITY
+    return judgeBounds({ lower: value, upper }, expectation).is === 'unchecked'
+  })
   return doubtAbout(mayReach, (one, stage) => lacksWork(one) && onlyGains(one, expectation, stage))
+}
+
+/** Whether a limit is met by each value from 0 to `upper`. */
+function isMetUpTo(upper: number, expectation: MetricExpectation): boolean {
+  return judgeBounds({ lower: 0, upper }, expectation).is === 'met'
 }
 
 /** The share of the members whose work is all known. If two of three reach 200 ops/s, a limit of 250 is open, and one of 1,000 is missed. */
@@ -110,7 +120,7 @@ function doubtAbout(
 function couldBreak(unseen: Unseen, expectation: MetricExpectation, stage: StageSummary): boolean {
   const { metric } = expectation
   // Other counts of faults, such as lost objects, come from records that outlive a process, and say themselves if they are unknown.
-  if (metricOf(metric)?.atLeast !== undefined && !OF_TIMELINE.includes(metric)) return false
+  if (metricOf(metric)?.bounds !== undefined && !OF_TIMELINE.includes(metric)) return false
 
   switch (unseen.why) {
     // Operations are missing, and they may have been the slowest.
@@ -148,19 +158,20 @@ function onlyGains({ agent }: Unseen, expectation: MetricExpectation, { excluded
 
 /** Whether a wait or a time of failures would break the limit if it lasted as long as it can have. */
 function mayLastTooLong(unseen: Unseen, expectation: MetricExpectation, stage: StageSummary): boolean {
-  const { metric, op, side, limit } = expectation
+  const { metric, op, side } = expectation
   const { fromMs, atMostMs = Number.POSITIVE_INFINITY } = unseen
 
   const isOfOtherOperation = op !== null && unseen.op !== undefined && unseen.op !== op
   if (side === 'above' || isOfOtherOperation) return false
 
-  if (metric === 'pause') return atMostMs >= 1000 * limit
+  // The bounds of a pause include this time already.
+  if (metric === 'pause') return false
 
   // After a command at second 10, a wait of up to 5 s from second 12 makes a recovery of up to 7 s.
   if (metric === 'recovery') {
     const earlier = stage.actions.map(({ atMs }) => atMs).filter((atMs) => atMs <= fromMs + CLOCKS_APART_MS)
     const commandMs = earlier.length === 0 ? fromMs : Math.max(...earlier)
-    return fromMs + atMostMs - commandMs >= 1000 * limit
+    return !isMetUpTo((fromMs + atMostMs - commandMs) / 1000, expectation)
   }
 
   return unseen.why === 'waiting' && mayBreakLatency(unseen.agent, 1000 * atMostMs, expectation, stage)
@@ -173,9 +184,9 @@ function mayBreakLatency(
   expectation: MetricExpectation,
   stage: StageSummary,
 ): boolean {
-  const { metric, op, limit, isOfEachAgent, entry } = expectation
+  const { metric, op, isOfEachAgent, entry } = expectation
   const tail = metricOf(metric)?.tail
-  if (tail === undefined || longestUs < limit) return false
+  if (tail === undefined || isMetUpTo(longestUs, expectation)) return false
 
   const own = stage.agents.find(({ name }) => name === agent)
   const subject = isOfEachAgent ? own : (stage.jobs.find(({ name }) => name === entry) ?? stage)
@@ -186,7 +197,7 @@ function mayBreakLatency(
 
   if (metric === 'mean') {
     const knownUs = sum(ops, (figures) => figures.meanUs * timedIn(figures))
-    return knownUs + open * longestUs >= limit * timed
+    return !isMetUpTo((knownUs + open * longestUs) / timed, expectation)
   }
 
   // 8 open operations can move the p99 of 500 anywhere, but not that of 5,000. One is enough for `max`.

@@ -141,9 +141,11 @@ export function joinReadings(
     const takesWorst = isWorst || metric?.takesWorst
     const worst = readings.find(({ value }) => value === (metric?.better === 'higher' ? lowest : highest)) ?? first
     const worstIn = worst.worstIn ?? results.find(({ metrics }) => metrics.includes(worst))?.name
+    const atLeast = Math.max(...readings.map((one) => one.atLeast ?? one.value))
     return [
       {
         ...worst,
+        ...(worst.atLeast !== undefined && { atLeast }),
         value: takesWorst ? worst.value : median,
         ...(takesWorst && lowest < highest ? { worstIn } : {}),
         lowest,

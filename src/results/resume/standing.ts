@@ -153,8 +153,10 @@ function brokenLimits(
 
   const { part, steps } = planned
   const point = { part, steps, isWhole: true, metrics: result.metrics, results: [result], all: [result] }
+  // Failures that may be one long outage stay, whatever follows them.
+  const isMissed = (cause: Cause): boolean => resultOf(cause) === 'broken' || cause.code === 'LIMIT_OUTAGE_UNSURE'
   const missed = (limit: MetricExpectation): Cause[] =>
-    judgeLimitAtStep(limit, point, stage.iterations).filter((cause) => resultOf(cause) === 'broken')
+    judgeLimitAtStep(limit, point, stage.iterations).filter(isMissed)
 
   const runs = stage.iterations.filter(
     (one) => one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps),
@@ -163,9 +165,9 @@ function brokenLimits(
   const isFinished = result.counted.length === result.members.length && !mayHaveExpired
 
   const isForGood = (limit: MetricExpectation): boolean => {
-    const { takesWorst, atLeast, tail } = metricOf(limit.metric) ?? {}
+    const { takesWorst, bounds, tail } = metricOf(limit.metric) ?? {}
     // Pauses count in every round. Other figures only count in the answer, and there the median may outvote one run.
-    if (atLeast === undefined && planned.role !== 'answer') return false
+    if (bounds === undefined && planned.role !== 'answer') return false
     if (!takesWorst && runs.length > 1) return false
     if (mayHaveExpired && excusesLimit(limit.metric, limit.limit, result)) return false
     if (isFinished) return true

@@ -77,9 +77,10 @@ export function loadEndOf({ endedAt, startedAt, extendedMs = 0 }: StageResult, p
 }
 
 /** Returns the pauses, outages and periods of failing operations that one process saw, in ms after its own start. */
-export function seenBy({ agent, result, samples }: AgentStage, load: Load): Disturbance[] {
+export function seenBy(process: AgentStage, load: Load): Disturbance[] {
+  const { agent, result } = process
   const dueMs = load.plannedMs + (result.extendedMs ?? 0)
-  const failing = result.failing ?? failingIn(samples ?? [])
+  const failing = failingOf(process)
   const hasTimeouts = load.canTimeOut && result.failures.some(({ code }) => code === 'TIMED_OUT')
   const wait = (kind: 'pause' | 'outage', span: NonNullable<StageResult['partialOutages']>[number]): Disturbance => {
     const { op, fromMs, ms, hasHung = false } = span
@@ -103,6 +104,11 @@ export function seenBy({ agent, result, samples }: AgentStage, load: Load): Dist
       (span): Disturbance => ({ kind: 'errors', agents: [agent], op: null, ...span }),
     ),
   ]
+}
+
+/** Returns when the operations of a process failed. */
+export function failingOf({ result, samples = [] }: AgentStage): Failing {
+  return result.failing ?? failingIn(samples)
 }
 
 /** For fio, and for reports of formats 1 to 4. They only say in which sample an operation failed. */

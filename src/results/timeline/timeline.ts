@@ -28,6 +28,7 @@ import { knownSpanOf } from '../reports/processes.ts'
 import { faultCauses, interruptionCauses } from './causes.ts'
 import { leftOpenIn } from './left-open.ts'
 import { withFaultsOfRates } from './missed-rates.ts'
+import { possiblePausesIn } from './possible-pauses.ts'
 import { type Recovery, recoveriesOf, slowLoadOf } from './recovery.ts'
 import { lagOf, loadEndOf, SLACK_MS, seenIn, startOf } from './seen.ts'
 import { type Fault, windowsOf } from './windows.ts'
@@ -83,10 +84,12 @@ export function withTimeline(
   const recoveries = recoveriesIn(stage, figuredAgents(record), commands, plannedMs)
   const slow = (recoveries ?? []).flatMap((one) => slowLoadOf(one, stage))
   const disturbances = [...placed, ...slow].sort((a, b) => a.fromMs - b.fromMs)
+  const possiblePauses = possiblePausesIn(load, loadEndMs)
 
   const timed: StageSummary = {
     ...stage,
     ...viewsOf(placed, stage),
+    ...(possiblePauses.length > 0 && { possiblePauses }),
     ...(recoveries && { recoveries }),
     ...(disturbances.length > 0 && { disturbances }),
     ...(windows.length > 0 && { windows }),

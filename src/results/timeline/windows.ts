@@ -43,7 +43,7 @@ export function windowsOf(
     // With commands at seconds 2 and 10, a pause from second 10 belongs to the second one. A lost agent may be the late effect itself.
     const isPrompt = next !== undefined && commands.some((command) => comesWith(next, command))
     const late = isPrompt ? undefined : next
-    const chain = chainFrom(late?.fromMs ?? endMs, later, seen)
+    const chain = chainFrom(late?.fromMs ?? endMs, later)
 
     for (const one of chain) {
       if (one.fromMs >= fault.fromMs - leadMs(one) && !names.has(one)) names.set(one, fault.name)
@@ -70,21 +70,12 @@ function lateEffectOf(endMs: number, later: readonly Disturbance[]): Disturbance
 }
 
 /** The disturbances that begin until `actsUntilMs`, and those that follow them without a calm time in between. */
-function chainFrom(actsUntilMs: number, later: readonly Disturbance[], seen: readonly Disturbance[]): Disturbance[] {
+function chainFrom(actsUntilMs: number, later: readonly Disturbance[]): Disturbance[] {
   let untilMs = actsUntilMs
   return later.filter((one) => {
     const isLinked = one.fromMs <= untilMs + CALM_MS
-    if (isLinked) untilMs = Math.max(untilMs, surelyUntil(one, seen))
+    // The estimated outages of older reports may span two faults.
+    if (isLinked && one.hasHung !== false) untilMs = Math.max(untilMs, endOf(one))
     return isLinked
   })
-}
-
-/**
- * An object may fail in two faults without being tried in between. So its outage only shows that a fault goes on while its first
- * operation waits; then the failures themselves must show it.
- */
-function surelyUntil(one: Disturbance, seen: readonly Disturbance[]): number {
-  if (one.hasHung !== false) return endOf(one)
-  const errors = seen.find((other) => other.kind === 'errors' && endOf(other) >= one.fromMs)
-  return Math.min(endOf(one), errors?.fromMs ?? one.fromMs)
 }

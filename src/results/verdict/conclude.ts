@@ -22,11 +22,11 @@ import { runCompletenessCauses } from '../checks/complete.ts'
 import { appliesToEachStep, type Gaps, isAbout, judgeExpectations, keyOf } from '../checks/expectations.ts'
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
-import { wasRateHeldUp } from '../checks/lease-waits.ts'
 import { leftCauses } from '../checks/left.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { nothingMeasured } from '../checks/nothing-measured.ts'
+import { wasRateHeldUp } from '../checks/own-waits.ts'
 import { removalCauses } from '../checks/removal.ts'
 import { checksOfStage, concernsAnswer, isToldByPeak } from '../checks/stage-checks.ts'
 import { lackingStepIn, withinLimitCauses } from '../checks/within-limit.ts'
@@ -147,7 +147,6 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     excusedIn,
     isUnanswered,
     lackedByStep: lackingSteps[0]?.values.missing?.toString(),
-    seesSmallShares: !FINDINGS.some((kind) => kind.hidesFailures?.(stage.type)),
     scaled: scaledIn(stage, points),
   }
   if (stepKind === 'list' || stepKind === 'search') proveRates(points, limitsOf(stage), wanted[0] ?? '', gaps)

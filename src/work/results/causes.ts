@@ -228,10 +228,11 @@ export const IO_CAUSES = {
     text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
     advice: 'Repeat the test with less load on the host',
   },
+  // Only in folders of format 12 or older.
   OUTAGE_UNSURE: {
     shown: 'in_events',
     severity: 'note',
-    when: 'Separate failures may really be one outage of {seconds} s, because too few {op} operations succeeded between them',
+    when: 'An older Paceline version wrote these results, and estimated that failed {op} operations may be one outage of {seconds} s',
     text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',
     advice: 'For a more exact longest pause, read a few objects again and again',
   },

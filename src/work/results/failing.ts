@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { OPS } from '../operations.ts'
 import type { Activity } from './pauses.ts'
 import type { Data } from './result-values.ts'
 import { PAUSE_MS_MIN, PAUSES_MAX } from './spans.ts'
@@ -21,8 +22,23 @@ const burstSchema = z.object({
 })
 export type Burst = Data<typeof burstSchema>
 
+/** The same for one kind of operation. */
+const burstOfOpSchema = burstSchema.omit({ gaps: true }).extend({
+  op: z.string().max(32),
+  /** The longest time between two of its failures. */
+  gapMs: z.number().min(0),
+  /** The operations of its kind that succeeded since the failure before it, or since the start. */
+  succeededBefore: z.number().min(0),
+})
+export type BurstOfOp = Data<typeof burstOfOpSchema>
+
 export const failingSchema = z.object({
   bursts: z.array(burstSchema).max(PAUSES_MAX),
+  /** Missing up to format 12. */
+  byOp: z
+    .array(burstOfOpSchema)
+    .max(PAUSES_MAX * OPS.length)
+    .exactOptional(),
   /** Operations that succeeded after the last failure. */
   succeededAfter: z.number().min(0),
   /** What came of the failed operations that were repeated after the load. */
@@ -36,15 +52,17 @@ export const throttlingSchema = z
   .max(PAUSES_MAX)
 export type Throttling = Data<typeof throttlingSchema>
 
+type TimedBurst = Burst & Pick<BurstOfOp, 'gapMs'>
+
 /** Records the bursts in which operations failed, and how many operations succeeded between the failures. */
 export class FailureLog {
   /** How often two bursts became one, because there were too many. */
   joinedBursts = 0
-  readonly #bursts: Burst[] = []
+  readonly #bursts: TimedBurst[] = []
   #last = { succeeded: 0, failed: 0 }
   #succeededAfter = 0
 
-  /** Takes the counters of all kinds of operations, which only rise. */
+  /** Takes the counters of one or more kinds of operations, which only rise. */
   read(atMs: number, counters: readonly Pick<Activity, 'succeeded' | 'failed' | 'heldUp'>[]): void {
     const now = { succeeded: 0, failed: 0 }
     for (const { succeeded, failed, heldUp = 0 } of counters) {
@@ -64,10 +82,10 @@ export class FailureLog {
       Number((at === 0 ? gap + this.#succeededAfter : gap).toPrecision(3)),
     )
     this.#succeededAfter = gap
-    this.#add({ fromMs: Math.round(Math.max(0, atMs)), ms: 0, failed: failures, gaps })
+    this.#add({ fromMs: Math.round(Math.max(0, atMs)), ms: 0, failed: failures, gaps, gapMs: 0 })
   }
 
-  #add(burst: Burst): void {
+  #add(burst: TimedBurst): void {
     const bursts = this.#bursts
     bursts.push(burst)
     if (this.#quietBefore(bursts.length - 1) < PAUSE_MS_MIN) this.#join(bursts.length - 1)
@@ -85,17 +103,24 @@ export class FailureLog {
 
   /** Joins the burst at this position with the one before it. */
   #join(at: number): void {
-    const [before, burst] = this.#bursts.slice(at - 1, at + 1) as [Burst, Burst]
+    const [before, burst] = this.#bursts.slice(at - 1, at + 1) as [TimedBurst, TimedBurst]
     const gaps = [...before.gaps, ...burst.gaps]
     gaps.splice(GAPS_KEPT, gaps.length - 2 * GAPS_KEPT)
     const ms = burst.fromMs + burst.ms - before.fromMs
-    this.#bursts.splice(at - 1, 2, { fromMs: before.fromMs, ms, failed: before.failed + burst.failed, gaps })
+    const gapMs = Math.max(before.gapMs, burst.gapMs, this.#quietBefore(at))
+    this.#bursts.splice(at - 1, 2, { fromMs: before.fromMs, ms, failed: before.failed + burst.failed, gaps, gapMs })
+  }
+
+  /** Returns the bursts of a log that has only read the counters of `op`. */
+  burstsOf(op: string): BurstOfOp[] {
+    return this.#bursts.map(({ gaps: [succeededBefore = 0], ...burst }) => ({ op, ...burst, succeededBefore }))
   }
 
   /** Returns the bursts for a result, or undefined if no operation has failed. `again`: what came of the retries after the load. */
   failing(again = { succeeded: 0, failed: 0 }): Failing | undefined {
     if (this.#bursts.length === 0) return undefined
     const isRepeated = again.succeeded + again.failed > 0
-    return { bursts: [...this.#bursts], succeededAfter: Math.round(this.#succeededAfter), ...(isRepeated && { again }) }
+    const bursts = this.#bursts.map(({ gapMs: _, ...burst }) => burst)
+    return { bursts, succeededAfter: Math.round(this.#succeededAfter), ...(isRepeated && { again }) }
   }
 }

@@ -5,11 +5,11 @@
 
 import { z } from 'zod'
 import { sum } from '../../shared/numbers.ts'
-import { joinOutages, type Outage, type Suspected } from './outages.ts'
 import {
-  endOf,
   isMostlyIn,
+  joinHangs,
   longest,
+  type Outage,
   overlapMs,
   PAUSE_MS_MIN,
   PAUSES_MAX,
@@ -54,7 +54,7 @@ export const STOOD_STILL_MS = 400
 const IDLE_MS = 500
 /** Nobody knows when the storage came back while no operation was due. So only this much of that time ends up in a pause. */
 const IDLE_COUNTS_MS = TOLERANCE_MS / 2
-/** The start of a pause lies between two readings. So a wait or an outage that is at most this much longer is that pause. */
+/** The start of a pause lies between two readings. So a wait that is at most this much longer is that pause. */
 const SAME_MS = 150
 /** Readings should follow closely once a wait has this share of the length from which it counts. */
 const CLOSE_SHARE = 0.8
@@ -135,10 +135,18 @@ export class PauseDetector {
     }
     this.#lastAt = at
     this.#clock += stepMs
+    const moment = {
+      at,
+      atMs: at - this.#startAt,
+      clock: this.#clock,
+      stepMs,
+      elapsedMs: elapsed,
+      stills: this.#stills,
+    }
     for (const activity of activities) {
       const watch = this.#ops.get(activity.op) ?? new OpWatch(activity.op)
       this.#ops.set(activity.op, watch)
-      watch.read(activity, { at, atMs: at - this.#startAt, clock: this.#clock, stepMs, stills: this.#stills })
+      watch.read(activity, moment)
     }
   }
 
@@ -182,7 +190,7 @@ export class PauseDetector {
 
   /**
    * Counts the pauses and the times with hanging operations that the lists have no room for. An operation hangs in each pause too, so only
-   * the times beyond the number of pauses count. `largest`: as in `outages`.
+   * the times beyond the number of pauses count. `largest`: as in `hangs`.
    */
   leftOut(largest: (op: string) => number): number {
     const watches = [...this.#ops.values()]
@@ -192,43 +200,32 @@ export class PauseDetector {
   }
 
   /**
-   * Operations that hung and times in which some `failed`, the earliest first. `largest`: the bytes of the largest operations of a
-   * kind, which may take longer.
+   * The operations that hung while others went on, the earliest first. `largest`: the bytes of the largest operations of a kind, which
+   * may take longer.
    *
-   * Only one pause of the same length explains an outage. If one gateway is back after 5 s and the other after 10 s, the few answers of
+   * Only one pause of the same length explains a hang. If one gateway is back after 5 s and the other after 10 s, the few answers of
    * the first make two pauses of 5 s, but the operations at the second have hung for 10 s.
    */
-  outages(failed: readonly Suspected[], largest: (op: string) => number): Outage[] {
+  hangs(largest: (op: string) => number): Outage[] {
     const pauses = this.pauses()
-    const isExplained = (outage: Outage): boolean => {
-      // A pause already has the length of the waits that are the same.
-      const ms = Math.round(outage.ms) - (outage.hasHung ? 0 : SAME_MS)
-      return pauses.some((pause) => pause.op === outage.op && isMostlyIn(outage, pause) && ms <= pause.ms)
-    }
+    const isExplained = (hang: Outage): boolean =>
+      pauses.some((pause) => pause.op === hang.op && isMostlyIn(hang, pause) && Math.round(hang.ms) <= pause.ms)
 
     const hung = [...this.#ops.values()].flatMap((watch) => watch.hangs(this.#clock, largest(watch.last.op)))
-    const found = [...joinOutages(failed).map((one) => this.#measured(one)), ...hung]
-    return joinOutages(found.filter((one) => one.ms > PAUSE_MS_MIN && !isExplained(one)))
-      .map((one) => ({ ...one, fromMs: Math.round(one.fromMs), ms: Math.round(one.ms) }))
+    return joinHangs(hung.filter((one) => one.ms > PAUSE_MS_MIN && !isExplained(one)))
+      .map(rounded)
       .sort((a, b) => a.fromMs - b.fromMs)
   }
 
-  /** For each kind of operation, its longest streak, if that is longer than its pauses and these `outages`. */
-  unsureOutages(streaks: readonly Suspected[], outages: readonly Outage[]): Pause[] {
-    const known = [...this.pauses(), ...outages]
-    const isLonger = ({ op, ms }: Pause): boolean => known.every((one) => one.op !== op || one.ms + TOLERANCE_MS < ms)
-
-    const unsure = streaks.map((one) => this.#measured(one)).filter((one) => one.ms > PAUSE_MS_MIN && isLonger(one))
-    return [...Map.groupBy(longest(unsure), ({ op }) => op).values()].flatMap((own) => own.slice(0, 1))
+  /** The times in which this agent stood still, each with the time around it in which it saw no success, or one operation waited. */
+  stalls(): Pause[] {
+    const atMs = this.#lastAt - this.#startAt
+    return longest([...this.#ops.values()].flatMap((watch) => watch.stalls(atMs))).map(rounded)
   }
+}
 
-  /** Leaves out the agent's stalls, and adds the last wait: if tries time out at 3 s and 6 s, and the third is answered at 8 s, it is 8 s. */
-  #measured({ hasWaited, ...outage }: Suspected): Outage {
-    const waits = hasWaited ? (this.#ops.get(outage.op)?.waits(this.#clock) ?? []) : []
-    const begun = waits.filter(({ fromMs }) => fromMs <= endOf(outage) + TOLERANCE_MS)
-    const ms = Math.max(endOf(outage), ...begun.map(endOf)) - outage.fromMs
-    return { ...outage, ms: awakeMs({ fromMs: outage.fromMs, ms }, this.#stills) }
-  }
+function rounded<One extends Span>(span: One): One {
+  return { ...span, fromMs: Math.round(span.fromMs), ms: Math.round(span.ms) }
 }
 
 /** The length of a span, without the times in which the agent stood still. */
@@ -244,7 +241,9 @@ interface Moment {
   readonly at: number
   readonly atMs: number
   readonly clock: number
+  /** Since the last reading: by the detector's clock, and with the time in which the agent stood still. */
   readonly stepMs: number
+  readonly elapsedMs: number
   readonly stills: readonly Span[]
 }
 
@@ -260,6 +259,9 @@ class OpWatch {
   #hungUntilMs = Number.NEGATIVE_INFINITY
   readonly #usual = new UsualTime()
   #movedAt = 0
+  /** Since when no success is known, if the agent has stood still since then. */
+  #stallFromMs: number | null = null
+  #stalls: Pause[] = []
 
   constructor(op: string) {
     this.last = { op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0 }
@@ -270,11 +272,42 @@ class OpWatch {
     this.last = now
     const successes = now.succeeded - before.succeeded
     const hasFailed = now.failed > before.failed
+    this.#followStalls(successes > 0, moment)
     this.#followOldest(moment)
     this.#usual.noteOldest(this.oldestMs(moment.clock), moment.clock)
     if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, moment)
     if (now.waiting > 0 || hasFailed) this.#wait(hasFailed, moment)
     else this.#idle(moment)
+  }
+
+  /**
+   * Say that the agent stands still from second 10 to 20, and then finds new successes. They may all be from second 10, or all from
+   * second 20. So the stall belongs to the time without a success before it, and also to the one after it.
+   */
+  #followStalls(hasSucceeded: boolean, { atMs, stepMs, elapsedMs }: Moment): void {
+    const stillFromMs = elapsedMs > stepMs ? Math.max(0, atMs - elapsedMs) : null
+    const isBusy = this.#gap !== null && this.#gap.idleFrom === null
+    if (stillFromMs !== null) this.#stallFromMs ??= Math.min(stillFromMs, isBusy ? (this.#gap?.fromMs ?? 0) : atMs)
+    if (this.#stallFromMs === null) return
+
+    const goesOn = !hasSucceeded && (isBusy || stillFromMs !== null)
+    if (goesOn) return
+
+    this.#noteStall(this.#stallFromMs, atMs)
+    this.#stallFromMs = stillFromMs
+  }
+
+  #noteStall(fromMs: number, untilMs: number): void {
+    if (untilMs - fromMs > PAUSE_MS_MIN) this.#stalls.push({ op: this.last.op, fromMs, ms: untilMs - fromMs })
+    if (this.#stalls.length > 2 * PAUSES_MAX) this.#stalls = longest(this.#stalls)
+  }
+
+  /** Those so far, and the one that is going on. */
+  stalls(atMs: number): Pause[] {
+    const fromMs = this.#stallFromMs ?? atMs
+    return atMs - fromMs > PAUSE_MS_MIN
+      ? [...this.#stalls, { op: this.last.op, fromMs, ms: atMs - fromMs }]
+      : this.#stalls
   }
 
   #idle({ clock, stepMs }: Moment): void {
@@ -291,6 +324,9 @@ class OpWatch {
     if (this.#oldest?.at === oldestAt) return
 
     const ms = this.oldestMs(clock)
+    const waitedFromMs = this.#oldest?.fromMs ?? atMs
+    if (atMs - waitedFromMs > ms + TOLERANCE_MS) this.#noteStall(waitedFromMs, atMs)
+
     if (this.#oldest !== null && (ms > PAUSE_MS_MIN || this.#usual.isUnusual(ms))) {
       const { fromMs } = this.#oldest
       this.#waits.push({ op, fromMs, ms, surelyMs: ms - stepMs, continues: fromMs < this.#hungUntilMs })
@@ -436,11 +472,7 @@ class OpWatch {
     return all
       .filter(({ ms, bytes, hasFailed }) => this.#isPause(ms, bytes, hasFailed))
       .map((pause) => ({ ...pause, ms: exactMs(pause, waits) }))
-      .map(({ bytes, hasFailed, ...pause }) => ({
-        ...pause,
-        fromMs: Math.round(pause.fromMs),
-        ms: Math.round(pause.ms),
-      }))
+      .map(({ bytes, hasFailed, ...pause }) => rounded(pause))
   }
 }
 

@@ -10,14 +10,14 @@ import type { StageResult } from '../types.ts'
 import { diagnosticsToSend, receivedDiagnostics } from './diagnostics-codec.ts'
 import { failingSchema, throttlingSchema } from './failing.ts'
 import { readPercentiles } from './histogram.ts'
-import { outageSchema } from './outages.ts'
 import { resultSchema } from './result-schema.ts'
 import { columnsOf, samplesInColumns } from './sample-cells.ts'
-import { PAUSES_MAX, pauseSchema } from './spans.ts'
+import { outageSchema, PAUSES_MAX, pauseSchema } from './spans.ts'
 
 const stageResult = resultSchema.omit({ warnings: true, limits: true }).extend({
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   partialOutages: z.array(outageSchema).max(PAUSES_MAX).exactOptional(),
+  stalls: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   failing: failingSchema.exactOptional(),
   throttling: throttlingSchema.exactOptional(),
   spansLeftOut: z.number().min(0).exactOptional(),

@@ -22,6 +22,10 @@ export const pauseSchema = z.object({
 })
 export type Pause = z.infer<typeof pauseSchema>
 
+/** `hasHung`: it is one operation that got no answer for this long. Reports up to format 12 also have outages of failures. */
+export const outageSchema = pauseSchema.extend({ hasHung: z.literal(true).exactOptional() })
+export type Outage = z.infer<typeof outageSchema>
+
 export type Span = Pick<Pause, 'fromMs' | 'ms'>
 
 /**
@@ -44,4 +48,16 @@ export function overlapMs(a: Span, b: Span): number {
 /** Whether more than half of `span` lies in `other`. Edges are inexact, so that is how two views of one event are known. */
 export function isMostlyIn(span: Span, other: Span): boolean {
   return overlapMs(span, other) > span.ms / 2
+}
+
+/** Keeps the longest of the hangs of one kind that mostly overlap, because many operations wait for the same fault. At most PAUSES_MAX. */
+export function joinHangs(hangs: readonly Outage[]): Outage[] {
+  const kept: Outage[] = []
+  for (const one of hangs.toSorted((a, b) => b.ms - a.ms)) {
+    const at = kept.findIndex((longer) => longer.op === one.op && isMostlyIn(one, longer))
+    const longer = kept[at]
+    if (longer === undefined) kept.push(one)
+    else if (one.isOpen) kept[at] = { ...longer, isOpen: true }
+  }
+  return longest(kept)
 }

@@ -33,7 +33,7 @@ function at(...steps: [number, () => void][]): { onProgress(progress: StageProgr
   }
 }
 
-it('one file of twenty is away twice, and each outage ends with its next success', async () => {
+it('one file of twenty is away twice, and the failures of each time are one burst', async () => {
   const { base, folder, engine } = onFiles()
   const prepared = [objectSet(base, { count: 20 })]
   await runStage(engine, prepare(prepared))
@@ -44,20 +44,16 @@ it('one file of twenty is away twice, and each outage ends with its next success
   )
   const [away, back] = [() => renameSync(file, `${folder}/away`), () => renameSync(`${folder}/away`, file)]
   const work = execute([op('get', `${base}prepared-*`)], { prepared, rate: RATE, durationMs: 6000 })
-  const { pauses, partialOutages = [] } = await runStage(
+  const { pauses, partialOutages, failing } = await runStage(
     engine,
     work,
     context(),
     at([0, away], [2.2, back], [3.6, away]),
   )
-  expect([pauses, partialOutages.map(({ op, isOpen }) => [op, isOpen])]).toEqual([
-    [],
-    [
-      ['get', undefined],
-      ['get', true],
-    ],
-  ])
-  expect(partialOutages[0]?.ms).toBeLessThan(partialOutages[1]?.fromMs ?? 0)
+  expect([pauses, partialOutages]).toEqual([[], []])
+  expect(failing?.byOp).toMatchObject([{ op: 'get' }, { op: 'get' }])
+  expect(failing?.byOp?.map(({ ms }) => ms > 1000)).toEqual([true, true])
+  expect(failing?.byOp?.[1]?.succeededBefore).toBeGreaterThan(300)
 })
 
 it

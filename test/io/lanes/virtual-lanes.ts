@@ -15,7 +15,6 @@ import { Operation } from '../../../src/io/stores/operation.ts'
 import { allBelow } from '../../../src/work/objects/selection.ts'
 import { BUCKETS } from '../../../src/work/objects/sizes.ts'
 import { Random } from '../../../src/work/random.ts'
-import { OutageTracker } from '../../../src/work/results/outages.ts'
 import type { ExecuteWork } from '../../../src/work/types.ts'
 import { context } from '../works.ts'
 import type { Sent } from './one-queue.ts'
@@ -94,7 +93,6 @@ function laneFor(job: Job, work: ExecuteWork, assignment: LaneAssignment): LaneC
     control: new Int32Array(job.control),
     cursors: new Int32Array(job.cursors),
     errors: new ErrorCounter(() => {}),
-    outages: new OutageTracker(() => 0),
     random: new Random(1),
     pools: new ContentPools(),
     walks: new SharedWalks(),

@@ -42,11 +42,11 @@ describe('a pause of 3 s with failed operations', () => {
 it.each([
   [{}, ', without looking for outages'],
   [{ partialOutages: [] }, ''],
-])('with %j, the checks of pauses end with "%s"', (outages, rest) => {
+])('with %j, the check of pauses ends with "%s"', (outages, rest) => {
   const works = [gets(100, 1, { pauses: [], ...outages })]
   const { checks } = summaryOf(planOf('type: execute, expect: { pause_below: 5s }'), works)
   expect(checks.filter(({ name }) => name.includes('pause')).map(({ text }) => text)).toEqual([
-    `longest pause below 5 s: 0 s${rest || ' (covers outages that fail at least 5 % of the operations)'}`,
+    `longest pause below 5 s: 0 s`,
     `The agents saw no pause in 1 s${rest}`,
   ])
 })

@@ -2,6 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { describePauses } from '../../../src/criteria/findings.ts'
+import { describeValue } from '../../../src/criteria/mod.ts'
+import { standingCauses } from '../../../src/results/resume/standing.ts'
 import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
@@ -31,25 +33,47 @@ it.each([
   ['get: { pause_below: 6s }', 'not_met', 'LIMIT_OUTAGE_UNSURE'],
   ['pause_below: 3s', 'not_met', 'LIMIT_MISSED'],
   ['pause_below: 11s', 'passed', 'LIMIT_MET'],
-])('if an outage of 4 s may have lasted 10 s, %s is %s', (limit, verdict, code) => {
-  const noted = diagnosedWith([{ code: 'OUTAGE_UNSURE', values: { op: 'get', seconds: 10 } }])
-  const work = gets(10, 1, { pauses: [], partialOutages: [{ ...OUTAGE, ms: 4000 }], actions, ...noted })
-  const summary = summaryOf(planOf(`type: execute, ${DURING}, expect: { ${limit} }`), [work])
+])('if some gets still fail for 6 s after a pause of 4 s, %s is %s', (limit, verdict, code) => {
+  const burst = { fromMs: 500, ms: 10_000, failed: 500 }
+  const failing = {
+    bursts: [{ ...burst, gaps: [50, 1] }],
+    byOp: [{ ...burst, op: 'get', gapMs: 100, succeededBefore: 50 }],
+    succeededAfter: 1000,
+  }
+  const work = { ...gets(10, 1, { pauses: [{ op: 'get', fromMs: 500, ms: 4000 }], failing, actions }), seconds: 20 }
+  const summary = summaryOf(planOf(`type: execute, duration: 20s, ${DURING}, expect: { ${limit} }`), [work])
 
   const check = summary.checks.find(({ name }) => name.endsWith('pause_below'))
   expect([summary.verdict, check?.causes[0]?.code]).toEqual([verdict, code])
+  expect(check?.text).toContain(': 4 to 10.2 s')
+  expect(describePauses(summary.stages)).toBe('Longest pause 4 to 10.2 s')
+
+  const reading = summary.answers[0]?.points[0]?.metrics.find(({ name }) => name === 'pause')
+  expect(reading && describeValue(reading)).toBe('4 to 10.2 s')
+
+  // Repeating the stage in a resumed run doesn't make up for it.
+  const standing = standingCauses(summary, 1, () => ({ testsStorage: true, opsMax: Number.POSITIVE_INFINITY }))
+  expect(standing.some((cause) => cause.code === code)).toBe(verdict === 'not_met')
 })
 
 it.each([
-  [100, 'pause_below: 10s', 'at least 5 % of the operations'],
-  [100, 'get: { pause_below: 2s }', 'at least 10 % of the gets'],
-  [10, 'pause_below: 10s', 'at least 20 % of the operations'],
-  [1, 'pause_below: 10s', 'all operations'],
-])('at %d gets a second on each agent, %s covers %s', (rate, limit, share) => {
-  const work = gets(rate, 1, { pauses: [], partialOutages: [] })
-  const { checks } = summaryOf(planOf(`type: execute, expect: { ${limit} }`), [[work, work]], { agents: ['a', 'b'] })
+  ['pause_below: 5s', { pauses: [{ op: 'get', fromMs: 1000, ms: 2900 }] }, '2.9 to 8 s, but an agent was suspended'],
+  ['pause_below: 2s', { pauses: [{ op: 'get', fromMs: 1000, ms: 2900 }] }, 'LIMIT_MISSED'],
+  ['pause_below: 9s', { pauses: [] }, 'LIMIT_MET'],
+  // 100 gets in 20 s, of which the agent only ran for 12.
+  ['ops_above: 8', { pauses: [] }, 'but an agent was suspended'],
+  ['ops_above: 9', { pauses: [] }, 'LIMIT_MISSED'],
+  ['max_below: 500us', { pauses: [] }, 'but an agent was suspended'],
+  ['p50_below: 500us', { pauses: [] }, 'LIMIT_MISSED'],
+])('after a stall of 8 s, %s with %j is "%s"', (limit, seen, wanted) => {
+  const stalled = diagnosedWith([{ code: 'STALLED', values: { seconds: 8 } }])
+  const result = { ...seen, ...stalled, seconds: 20, stalls: [{ op: 'get', fromMs: 1000, ms: 8000 }] }
+  const { checks } = summaryOf(planOf(`type: execute, expect: { ${limit} }`), [
+    { ...gets(100, 1, result), seconds: 20 },
+  ])
 
-  expect(checks.find(({ name }) => name.endsWith('pause_below'))?.text).toContain(`(covers outages that fail ${share})`)
+  const check = checks.find(({ name }) => limit.startsWith(name))
+  expect(`${check?.causes[0]?.code} ${check?.text}`).toContain(wanted)
 })
 
 it('joins the outage that two agents saw, and names it in the headline', () => {

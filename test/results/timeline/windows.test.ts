@@ -116,7 +116,7 @@ it('an object that fails in two faults does not make them one', () => {
 })
 
 it('operations that wait from the command until they fail lie in its window', () => {
-  const partialOutages = [{ op: 'get', fromMs: 5000, ms: 4000 }]
+  const partialOutages = [{ op: 'get', fromMs: 5000, ms: 4000, hasHung: true as const }]
   expect(runOf([[5, 0]], [[7, 9, 10]], LIMIT, { partialOutages }).verdict).toBe('passed')
 })
 

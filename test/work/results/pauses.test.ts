@@ -139,5 +139,5 @@ it('the operations that catch up after a hang of some objects do not make that h
     detector.read(ms, [{ op: 'get', succeeded, failed: 0, bytes: 0, ...lanes }])
   }
 
-  expect(detector.outages([], () => 0)).toEqual([{ op: 'get', fromMs: 4000, ms: 1700, hasHung: true }])
+  expect(detector.hangs(() => 0)).toEqual([{ op: 'get', fromMs: 4000, ms: 1700, hasHung: true }])
 })

@@ -44,7 +44,6 @@ export const fio = {
     return who.length < 2 ? [] : [causeOf('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]
   },
   respelled: (type, load) => (type === 'fio' ? sizesIn(load) : {}),
-  hidesFailures: (type) => type === 'fio',
   mayBeEmpty: (type, { operations }) => type === 'fio' && operations === 'none',
   isAfterPauses: true,
   files: [{ field: 'fioJson', ending: 'fio.json' }],

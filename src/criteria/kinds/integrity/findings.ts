@@ -17,13 +17,15 @@ import {
 import { examplesTable } from '../../audit-table.ts'
 import {
   type AgentResult,
+  atLeast,
+  type Bounds,
   type Cause,
   causeMakerOf,
   describePauses,
+  exactly,
   type Findings,
   failure,
-  feltPauseMs,
-  ofWholeStage,
+  pauseBounds,
   type Reports,
   rowsAbout,
   type StageFacts,
@@ -258,10 +260,7 @@ export const integrity = {
       unit: 's',
       better: 'lower',
       takesWorst: true,
-      ofStage: ofWholeStage(({ integrity }) =>
-        integrity && isAudited(integrity) ? integrity.staleMsMax / 1000 : null,
-      ),
-      atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : integrity.staleMsMax / 1000),
+      bounds: foundByAudit(({ staleMsMax }) => staleMsMax / 1000),
     },
     lost: {
       title: 'objects lost or corrupt',
@@ -270,10 +269,7 @@ export const integrity = {
       unit: 'count',
       better: 'lower',
       takesWorst: true,
-      ofStage: ofWholeStage(({ integrity }) =>
-        integrity && isAudited(integrity) ? countWrongObjects(integrity) : null,
-      ),
-      atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : countWrongObjects(integrity)),
+      bounds: foundByAudit(countWrongObjects),
     },
   },
   checks: {
@@ -285,7 +281,7 @@ export const integrity = {
   causesOfIteration,
   answer,
   states: (metric, loads) =>
-    metric === 'pause' && loads.some((one) => one.type === 'integrity' && feltPauseMs(one) > 0),
+    metric === 'pause' && loads.some((one) => one.type === 'integrity' && (pauseBounds(one, null)?.upper ?? 0) > 0),
   table: (stages: readonly Own[]) => examplesTable(stages.flatMap((one) => one.integrity?.examples ?? [])),
   isAfterPauses: true,
   // Its own checks say what it couldn't test.
@@ -527,3 +523,11 @@ function answer(iterations: readonly StageWith<Own>[]): string {
 
 /** Describes one object that an audit found wrong, with all that a vendor needs to look for it in logs. */
 export const describeFinding = (one: IntegritySummary['examples'][number]): string => describeExample(exampleOf(one))
+
+/** Makes the `bounds` of a metric from what an audit counts. An audit that left objects out may have missed more. */
+function foundByAudit(count: (integrity: NonNullable<Own['integrity']>) => number) {
+  return ({ integrity }: Pick<Own, 'integrity'>, op: string | null): Bounds | null => {
+    if (integrity === undefined || op !== null) return null
+    return isAudited(integrity) ? exactly(count(integrity)) : atLeast(count(integrity), { code: 'LIMIT_STILL_OPEN' })
+  }
+}

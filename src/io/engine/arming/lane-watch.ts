@@ -110,8 +110,6 @@ export class LaneWatch {
       errors: () => this.#facts.all.map(({ errors }) => errors),
       done,
       listed: () => Atomics.load(launched.control, CONTROL.LISTED) >>> 0,
-      failing: () => this.#facts.all.flatMap(({ failing }) => failing),
-      streaks: () => this.#facts.all.flatMap(({ streaks }) => streaks),
       activity: load === undefined ? null : () => activityOf(boards),
     })
   }

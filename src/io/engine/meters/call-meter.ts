@@ -3,11 +3,9 @@
 import { localPath } from '../../../shared/schemes.ts'
 import { resolveWithoutServers } from '../../../shared/system/paths.ts'
 import { OPS } from '../../../work/operations.ts'
-import { hashText } from '../../../work/random.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
 import { editionBits, withSoFar } from '../../../work/results/editions.ts'
 import { coarsenedShare } from '../../../work/results/histogram.ts'
-import { keyOf, OutageTracker } from '../../../work/results/outages.ts'
 import type { Activity } from '../../../work/results/pauses.ts'
 import { HUNG_MS_MIN, PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { StageResult } from '../../../work/types.ts'
@@ -86,7 +84,6 @@ export class CallMeter {
   readonly #succeededAt = { read: 0, write: 0 }
   /** The time and the successes of the load, once no more operations begin. */
   #load: { readonly seconds: number; readonly ops: number } | null = null
-  #outages = this.#newOutages()
   #meter: StageMeter
   #startedAt: number
 
@@ -111,7 +108,6 @@ export class CallMeter {
   restart(): void {
     this.#meter.stop()
     this.#startedAt = now()
-    this.#outages = this.#newOutages()
     this.#meter = this.#start()
   }
 
@@ -133,10 +129,6 @@ export class CallMeter {
     return Math.min(wholeSeconds, (this.#load.seconds * totalsOf([this.#board]).ops) / this.#load.ops)
   }
 
-  #newOutages(): OutageTracker {
-    return new OutageTracker((op) => this.#counts[op as Op].succeeded)
-  }
-
   #start(): StageMeter {
     const { agents, done, onProgress } = this.#options
     const startedAt = this.#startedAt
@@ -148,8 +140,6 @@ export class CallMeter {
       warmupSeconds: 0,
       errors: () => [this.#errors.totals()],
       done,
-      failing: () => this.#outages.finish(now() - startedAt),
-      streaks: () => this.#outages.streaks(now() - startedAt),
       activity: () => [this.#activityOf('write'), this.#activityOf('read')],
     })
     meter.start(startedAt, {
@@ -189,8 +179,6 @@ export class CallMeter {
       const bytes = op === 'read' && answer === null ? 0 : size
       const ms = Math.max(0, now() - running.since - ownMs)
       if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (waitedMs + ms) * 1e6)
-      if (this.#outages.isWatching)
-        this.#outages.succeeded(keyOf(ON_BOARD[op], hashText(name)), now() - this.#startedAt)
       return answer
     } catch (error) {
       for (const one of running.ops) this.#counts[one].failed++
@@ -200,8 +188,6 @@ export class CallMeter {
       if (isUnanswered(error) || ms >= timeoutMs - EARLY_MS)
         this.#recorder.unanswered(ON_BOARD[op], size, (waitedMs + ms) * 1e6)
       this.#errors.add(op, error, { describe: () => folder + name }, new ObjectRef())
-      const fromMs = Math.max(0, running.since - this.#startedAt)
-      this.#outages.failed(op, keyOf(ON_BOARD[op], hashText(name)), fromMs, now() - this.#startedAt)
       throw error
     } finally {
       this.#running.delete(running)

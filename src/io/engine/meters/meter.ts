@@ -3,8 +3,7 @@
 import { PROGRESS_INTERVAL_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
-import { FailureLog } from '../../../work/results/failing.ts'
-import type { Suspected } from '../../../work/results/outages.ts'
+import { type Failing, FailureLog } from '../../../work/results/failing.ts'
 import { type Activity, PauseDetector } from '../../../work/results/pauses.ts'
 import type { OpStats, RunOptions, StageResult } from '../../../work/types.ts'
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
@@ -34,10 +33,6 @@ export interface MeterOptions extends PerfLogOptions {
   listed?(): number
   /** Null if the stage doesn't look for pauses. */
   readonly activity: (() => readonly Activity[]) | null
-  /** Times so far in which some objects failed. */
-  failing(): readonly Suspected[]
-  /** Times so far that may have been one outage each. */
-  streaks(): readonly Suspected[]
 }
 
 /**
@@ -51,6 +46,7 @@ export class StageMeter {
   readonly #cpu = measureCpu()
   readonly #byteRate = new ByteRate()
   readonly #failures = new FailureLog()
+  readonly #failuresByOp = new Map<string, FailureLog>()
   /** Has the requests that were throttled and retried. */
   readonly #throttled = new FailureLog()
   readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
@@ -128,6 +124,9 @@ export class StageMeter {
     if (activities === undefined) return
     this.#pauses.read(at, activities)
     this.#failures.read(at - this.#startAt, activities)
+    for (const one of activities) {
+      this.#failuresByOp.getOrInsertComputed(one.op, () => new FailureLog()).read(at - this.#startAt, [one])
+    }
   }
 
   /** The next multiple of `ms` after the start, at least half of it away. Lanes update their counters just before: see lanes/counters/beats.ts. */
@@ -196,10 +195,10 @@ export class StageMeter {
   }
 
   #withSeen(built: StageResult): StageResult {
-    const { boards, errors, activity, failing, streaks } = this.#options
-    const again = { succeeded: headSum(boards, HEAD.SUCCEEDED_AGAIN), failed: headSum(boards, HEAD.FAILED_AGAIN) }
-    const failed = this.#failures.failing(again)
-    const outages = activity === null ? null : this.#pauses.outages(failing(), largestIn(built.stats))
+    const { boards, errors, activity } = this.#options
+    const failed = this.#failing()
+    const hangs = activity === null ? null : this.#pauses.hangs(largestIn(built.stats))
+    const stalls = this.#pauses.stalls()
     const throttling = this.#throttled
       .failing()
       ?.bursts.map(({ fromMs, ms, failed }) => ({ fromMs, ms, count: failed }))
@@ -212,15 +211,20 @@ export class StageMeter {
       ...(failed && { failing: failed }),
       ...(throttling && { throttling }),
       ...(spansLeftOut > 0 && { spansLeftOut }),
-      ...(outages && { pauses: this.#pauses.pauses(), partialOutages: outages }),
+      ...(hangs && { pauses: this.#pauses.pauses(), partialOutages: hangs }),
+      ...(stalls.length > 0 && { stalls }),
     }
     // It is compared with the longest pause, so it is as exact as that.
     const seconds = Math.round(this.#pauses.unsureMs) / 1000
     const unsure = seconds === 0 ? null : causeOf('PAUSE_UNSURE', { seconds })
-    const longer = (outages === null ? [] : this.#pauses.unsureOutages(streaks(), outages)).map(({ op, ms }) =>
-      causeOf('OUTAGE_UNSURE', { op, seconds: Math.ceil(ms / 100) / 10 }),
-    )
-    return withCauses(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure, ...longer])
+    return withCauses(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
+  }
+
+  #failing(): Failing | undefined {
+    const { boards } = this.#options
+    const again = { succeeded: headSum(boards, HEAD.SUCCEEDED_AGAIN), failed: headSum(boards, HEAD.FAILED_AGAIN) }
+    const failing = this.#failures.failing(again)
+    return failing && { ...failing, byOp: [...this.#failuresByOp].flatMap(([op, log]) => log.burstsOf(op)) }
   }
 }
 

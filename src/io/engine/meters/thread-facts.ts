@@ -15,8 +15,6 @@ const NO_FACTS: ThreadFacts = {
   connections: [],
   tls: [],
   firstByte: [],
-  failing: [],
-  streaks: [],
   failure: null,
 }
 

@@ -53,7 +53,7 @@ export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
 }
 
 function movedResult(result: StageResult, lateByMs: number): StageResult {
-  const { startedAt, perf, pauses, partialOutages, failing, throttling, parts } = result
+  const { startedAt, perf, pauses, partialOutages, stalls, failing, throttling, parts } = result
   const moved = <One extends Span>(span: One): One => ({ ...span, fromMs: span.fromMs + Math.round(lateByMs) })
   const second = Math.round(lateByMs) / 1000
   // A sample begins where the one before it ends, so the time without this process needs one too.
@@ -65,7 +65,14 @@ function movedResult(result: StageResult, lateByMs: number): StageResult {
     ...(parts && { parts: parts.map((part) => ({ ...part, afterMs: part.afterMs + lateByMs })) }),
     ...(pauses && { pauses: pauses.map(moved) }),
     ...(partialOutages && { partialOutages: partialOutages.map(moved) }),
-    ...(failing && { failing: { ...failing, bursts: failing.bursts.map(moved) } }),
+    ...(stalls && { stalls: stalls.map(moved) }),
+    ...(failing && {
+      failing: {
+        ...failing,
+        bursts: failing.bursts.map(moved),
+        ...(failing.byOp && { byOp: failing.byOp.map(moved) }),
+      },
+    }),
     ...(throttling && { throttling: throttling.map(moved) }),
   }
 }

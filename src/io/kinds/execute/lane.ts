@@ -37,7 +37,6 @@ import { LanePace } from './lane-pace.ts'
 import { LastLook } from './last-look.ts'
 import { buildActions } from './op-actions.ts'
 import { hasWrongData, noteSuspect, originOf, ownTooLongError } from './origins.ts'
-import { noteOutcome } from './outcomes.ts'
 import { retryPause } from './retries.ts'
 
 const DELETE = OPS.indexOf('delete')
@@ -347,7 +346,6 @@ export class ExecuteLane implements Script {
     op.error ??= wrongSizeError(op)
     if (op.answer > op.ref.size && op.ref.size >= 0) op.error ??= ownTooLongError(op, this.#lane.job)
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
-    if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
     if (op.step === 'write' && isPerformed) noteWritten(this.#lane, action.position, 1)

@@ -3,8 +3,7 @@
  * operation took very long, and hardly any others ended meanwhile. If others did, that operation has hung. Pure.
  */
 
-import { joinOutages, type Outage } from '../../../work/results/outages.ts'
-import { longest, overlapMs, PAUSE_MS_MIN, type Pause } from '../../../work/results/spans.ts'
+import { joinHangs, longest, type Outage, overlapMs, PAUSE_MS_MIN, type Pause } from '../../../work/results/spans.ts'
 import { USUAL_SHARE, USUAL_TIMES } from '../../../work/results/usual-time.ts'
 import { opsOf } from './figures.ts'
 import type { FioDocument } from './output.ts'
@@ -80,11 +79,8 @@ export class FioPauses {
     this.#suspects = longest([...this.#suspects, suspect])
   }
 
-  /**
-   * Returns the pauses, and the operations that hung while others went on. fio doesn't say which files fail. An empty list of outages would
-   * claim that there were none, so it is left out.
-   */
-  found(): { pauses: Pause[]; partialOutages?: Outage[] } {
+  /** Returns the pauses, and the operations that hung while others went on. */
+  found(): { pauses: Pause[]; partialOutages: Outage[] } {
     const rates = new Map([...this.#counts].map(([op, counts]) => [op, usualRate(counts)]))
     const limits = new Map([...this.#last].map(([op, reading]) => [op, USUAL_TIMES * usualMs(reading)]))
     const isLong = ({ op, ms }: Pause): boolean => ms > (limits.get(op) ?? 0)
@@ -97,9 +93,9 @@ export class FioPauses {
     const isExplained = (wait: Pause): boolean =>
       pauses.some((pause) => pause.op === wait.op && overlapMs(pause, wait) > 0 && pause.ms >= wait.ms)
     const hung = this.#waits.filter((one) => isLong(one) && !isExplained(one))
-    const hangs = joinOutages(hung.map((one): Outage => ({ ...one, hasHung: true })))
+    const hangs = joinHangs(hung.map((one): Outage => ({ ...one, hasHung: true })))
 
-    return { pauses: pauses.sort(byStart), ...(hangs.length > 0 && { partialOutages: hangs.sort(byStart) }) }
+    return { pauses: pauses.sort(byStart), partialOutages: hangs.sort(byStart) }
   }
 }
 

@@ -27,7 +27,7 @@ export const LAYOUT = {
   LaneAssignment: words('schedule seed progress job_files allowance'),
   Load: [
     ...words('owners entries entry_count parts assignments lanes allowed allowed_count'),
-    ...words('endpoints tells_all held_folders slow_ms watching watched'),
+    ...words('endpoints tells_all held_folders slow_ms'),
   ],
 } as const
 

@@ -13,7 +13,6 @@ import { DRAWN_SIZES, drawnSize, sizeSeedOf } from '../../../work/objects/put-si
 import { choicesOf, rangesOf } from '../../../work/objects/sizes.ts'
 import type { Skew } from '../../../work/objects/skew.ts'
 import { patienceOf } from '../../../work/progress.ts'
-import { WATCHED, type WatchList } from '../../../work/results/outages.ts'
 import type { SizeDistribution, SizeSpec } from '../../../work/types.ts'
 import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
@@ -50,7 +49,6 @@ export class LoadMemory {
   readonly parts: readonly LoadPart[]
   /** Folder URIs whose operations are counted separately. The C module counts the others after them. */
   readonly endpoints: readonly string[]
-  readonly watchList: WatchList
   readonly #job: Job
   readonly #writer = new LoadWriter()
   readonly #entriesAt: number
@@ -87,9 +85,7 @@ export class LoadMemory {
       this.parts.map((part) => this.#part(part)),
     )
     const roots = containment.allow.filter((uri) => uri.startsWith('file://')).map((uri) => uri.slice('file://'.length))
-    const watched = writer.table(new Int32Array(WATCHED))
     const memory = writer.finish(allocate, {
-      watched,
       owners: 1,
       entries: this.#entriesAt,
       entry_count: entries.length,
@@ -107,8 +103,6 @@ export class LoadMemory {
       slow_ms: workload ? patienceOf(workload).silenceMs : Number.POSITIVE_INFINITY,
     })
     this.#words = new BigInt64Array(memory)
-    const count = new Int32Array(memory, offsetOf('Load', 'watching'), 1)
-    this.watchList = { keys: new Int32Array(memory, watched, WATCHED), count }
   }
 
   /** Shows other threads how far the lanes are in their schedules. `atMs`: now, after the start of the stage. */

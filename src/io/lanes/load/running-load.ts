@@ -3,7 +3,6 @@
 import { BUCKETS } from '../../../work/objects/sizes.ts'
 import { listsNames } from '../../../work/operations.ts'
 import { HISTOGRAM_LENGTH } from '../../../work/results/histogram.ts'
-import { keyOf } from '../../../work/results/outages.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Native } from '../../system/native.ts'
 import type { RequestQueue } from '../../system/queue.ts'
@@ -171,7 +170,6 @@ export class LoadReader {
       pick: read(REQUEST.PICK),
     })
     if (op.step === 'put') op.size = read(REQUEST.SIZE) || read(REQUEST.LENGTH)
-    op.key = keyOf(position, read(REQUEST.NUMBER))
     op.startAt = read(REQUEST.START)
     op.begunAt = read(REQUEST.BEGUN)
     const flags = (words[2 * at + REQUEST_WORD.KIND] as number) >>> UPPER_HALF

@@ -50,10 +50,10 @@ it.each<[string, Report[]]>([
   ['all writes are slow', [1, 2, 3].map((n) => [3000 * n, { 3000: 1 }])],
 ])('finds none if %s', (_, reports) => expect(pausesIn(reports)).toEqual([]))
 
-it.each<[string, Report, number[] | undefined]>([
+it.each<[string, Report, number[]]>([
   ['has hung if others went on', [7500, { 1: 5000, 5000: 1 }], [5000]],
-  ['is only a pause if no others did', [7500, { 1: 500, 5000: 1 }], undefined],
-  ['has not hung if the host stood still', [7500, { 1: 500, 5000: 1 }, 5000], undefined],
+  ['is only a pause if no others did', [7500, { 1: 500, 5000: 1 }], []],
+  ['has not hung if the host stood still', [7500, { 1: 500, 5000: 1 }, 5000], []],
 ])('a write of 5 s %s', (_, report, lengths) => {
-  expect(foundIn([...before, report]).partialOutages?.map(({ ms }) => ms)).toEqual(lengths)
+  expect(foundIn([...before, report]).partialOutages.map(({ ms }) => ms)).toEqual(lengths)
 })

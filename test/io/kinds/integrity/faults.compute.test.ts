@@ -33,37 +33,28 @@ describe.each([
     ['the first write of a cold object', 'a.2.0.0.dat', 0],
   ])('an outage of writes alone lasts until %s succeeds', async (_, name, fromMs) => {
     const fault: Scenario['fault'] = (one) => refusesWrites(one, name, fromMs, 5000)
-    for await (const { integrity, writeOutages } of played({ durationMs: 7000, endpoints: 2, fault })) {
+    for await (const { integrity, writesFailedAtMs } of played({ durationMs: 7000, endpoints: 2, fault })) {
       expect(integrity).toMatchObject(NO_ALARM)
-      expect(writeOutages).toHaveLength(1)
-      for (const outage of writeOutages) {
-        expect(outage.isOpen).toBeUndefined()
-        expect(outage.fromMs).toBeLessThan(fromMs + 1500)
-        expect(Math.abs(outage.fromMs + outage.ms - 5000)).toBeLessThan(1000)
-      }
+      expect(writesFailedAtMs[0]).toBeLessThan(fromMs + 1500)
+      expect(Math.abs((writesFailedAtMs.at(-1) ?? 0) - 5000)).toBeLessThan(1000)
     }
   })
 
   it('a short outage of writes does not hide a longer one that begins during it', async () => {
     const fault: Scenario['fault'] = (one) =>
       refusesWrites(one, 'a.0.0.0.dat', 0, 3000) ?? refusesWrites(one, 'a.1.0.0.dat', 1000, 9000)
-    for await (const { writeOutages } of played({ durationMs: 7000, fault }))
-      expect(Math.max(...writeOutages.map(({ ms, isOpen }) => (isOpen ? ms : 0)))).toBeGreaterThan(4000)
+    for await (const { writesFailedAtMs } of played({ durationMs: 7000, fault }))
+      expect(writesFailedAtMs.at(-1)).toBeGreaterThan(6500)
   })
 
   it('a second outage of writes is seen, although the load has left that shard', async () => {
     const fault: Scenario['fault'] = (one) =>
       refusesWrites(one, 'a.0.0.0.dat', 500, 3000) ?? refusesWrites(one, 'a.0.0.0.dat', 5000, 10_000)
-    for await (const { integrity, writeOutages } of played({ durationMs: 12_000, fault })) {
+    for await (const { integrity, writesFailedAtMs } of played({ durationMs: 12_000, fault })) {
       expect(integrity).toMatchObject(NO_ALARM)
-      expect(Math.abs(Math.max(...writeOutages.map(({ ms }) => ms)) - 5000)).toBeLessThan(1000)
+      expect(writesFailedAtMs.find((ms) => ms >= 5000)).toBeLessThan(6000)
+      expect(Math.abs((writesFailedAtMs.at(-1) ?? 0) - 10_000)).toBeLessThan(1000)
     }
-  })
-
-  it('an endpoint that refuses writes is no outage while another one takes them', async () => {
-    const fault: Scenario['fault'] = ({ op, endpoint }) => (op === 'write' && endpoint === 1 ? 'refuses' : undefined)
-    for await (const { writeOutages } of played({ durationMs: 5000, endpoints: 2, fault }))
-      expect(writeOutages).toEqual([])
   })
 
   it('the age of a stale read after a retry counts from that retry', async () => {

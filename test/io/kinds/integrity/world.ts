@@ -13,8 +13,7 @@ import { type AuditNote, auditTopic } from '../../../../src/work/kinds/integrity
 import { type Ledger, ledgerSchema } from '../../../../src/work/kinds/integrity/data.ts'
 import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
 import { HANDED_OVER, topicOf } from '../../../../src/work/kinds/topics.ts'
-import { hashText, Random } from '../../../../src/work/random.ts'
-import { keyOf, type Outage, OutageTracker } from '../../../../src/work/results/outages.ts'
+import { Random } from '../../../../src/work/random.ts'
 import { agentOfWriter } from '../../../../src/work/writers.ts'
 
 const SIZE = 1536
@@ -24,24 +23,14 @@ export const SETTLE_MS = 1000
 export const START = 1000
 const measure: Measure = (_op, _name, perform) => perform()
 
-/** Looks for outages of one agent's writes, as its meter does. */
-function watchWrites(clock: Clock): { measure: Measure; finish(): Outage[] } {
-  let successes = 0
-  const tracker = new OutageTracker(() => successes)
-  const ms = (): number => clock.now() - START
-  return {
-    finish: () => tracker.finish(ms()),
-    measure: async (op, name, perform) => {
-      if (op === 'read' || op === 'check') return await perform()
-      const [key, fromMs] = [keyOf(0, hashText(name)), ms()]
-      const answer = await perform().catch((error) => {
-        tracker.failed('write', key, fromMs, ms())
-        throw error
-      })
-      successes++
-      tracker.succeeded(key, ms())
-      return answer
-    },
+/** Notes when one agent's writes fail. */
+function watchWrites(clock: Clock, failedAtMs: number[]): Measure {
+  return async (op, _name, perform) => {
+    if (op === 'read' || op === 'check') return await perform()
+    return await perform().catch((error) => {
+      failedAtMs.push(clock.now() - START)
+      throw error
+    })
   }
 }
 
@@ -133,7 +122,8 @@ export interface Played {
   /** When each version was stored, in ms since the start, by the object's run and name. */
   readonly stored: ReadonlyMap<string, readonly number[]>
   readonly auditMs: number
-  readonly writeOutages: Outage[]
+  /** After the start, the earliest first. */
+  readonly writesFailedAtMs: number[]
 }
 
 class Store {
@@ -277,7 +267,7 @@ export async function play(scenario: Scenario): Promise<Played> {
   }
   const last = new Map<string, Ledger>()
   const notes: Played['notes'] = []
-  const writeOutages: Outage[] = []
+  const writesFailedAtMs: number[] = []
   const past = new Map<string, PastLoad[]>()
 
   const load = async (run: string): Promise<void> => {
@@ -289,14 +279,14 @@ export async function play(scenario: Scenario): Promise<Played> {
         size: SIZE,
         opsPerSecond: scenario.opsPerSecond ?? 200,
       }
-      const { measure, finish } = watchWrites(clock)
+      const measure = watchWrites(clock, writesFailedAtMs)
       const load = new Load({ work, run, sequence: 1, agent, agentIndex, place: placeOf(agent), clock, measure })
       load.home = {
         id: scenario.hasOwnPaths ? agent : diskOf(agentOfWriter(agent)),
         ...(scenario.isOnDevice && { region: REGION }),
       }
       past.set(agent, [{ run, writers: AGENTS, load, evidence: new Set() }, ...(past.get(agent) ?? [])])
-      return { agent, load, finish }
+      return { agent, load }
     }
     const loads = AGENTS.map(loadOf)
     const send = (ledger: Ledger): void => {
@@ -318,7 +308,6 @@ export async function play(scenario: Scenario): Promise<Played> {
       for (const { agent, load } of loads) if (!isDead(agent)) send(load.ledger())
     }
     stop.abort()
-    writeOutages.push(...loads.flatMap(({ finish }) => finish()))
     // Writes that are under way now become unknown.
     for (const { agent, load } of loads) if (!isDead(agent)) send(load.finish())
   }
@@ -369,7 +358,7 @@ export async function play(scenario: Scenario): Promise<Played> {
     return {
       integrity,
       notes,
-      writeOutages,
+      writesFailedAtMs,
       liedAbout: [...stores.values()].flatMap((store) => [...store.liedAbout]).sort(),
       stored: new Map([...stores.values()].flatMap((store) => [...store.stored()])),
       auditMs: clock.now() - beganAt,
