@@ -5,6 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import type { StageSummary } from '../../src/criteria/mod.ts'
+import { messagesOf } from '../../test/results/messages.ts'
 import { type Cost, costOf } from '../cost.ts'
 import { sum } from '../statistics.ts'
 import { BUCKET, KEYS, type Server } from './servers.ts'
@@ -81,7 +82,7 @@ export async function runPaceline({ command, knowsThreads }: Paceline, load: Loa
   const stage = (JSON.parse(stdout).summary.stages as StageSummary[]).findLast(({ name }) => name === 'load')
   const agent = stage?.agents[0]
   if (agent === undefined || agent.ops.some(({ errors }) => errors > 0)) {
-    throw new Error(`The stage had errors: ${stage?.notes.join(' ')}`)
+    throw new Error(`The stage had errors: ${messagesOf(stage).join(' ')}`)
   }
   const perSecond = sum(agent.ops.map(({ count }) => count)) / agent.seconds
   const { cpus, peakMiB } = usageOf(agent.endedAt - 1000 * agent.seconds, agent.endedAt)

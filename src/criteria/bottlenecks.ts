@@ -4,8 +4,6 @@ import { z } from 'zod'
 
 const text = z.string().max(100_000)
 
-/** The `name` of the plan. */
-export const DIAGNOSIS = 'diagnose'
 export const LOADS = ['large-reads', 'large-writes', 'small-reads'] as const
 export type LoadName = (typeof LOADS)[number]
 

@@ -1,6 +1,7 @@
 /** The load of a measurement: all that decides which requests the storage gets, and nothing about how long it gets them. Pure. */
 
 import { z } from 'zod'
+import { parseByteRate, parseSize } from '../shared/quantities.ts'
 
 const text = z.string().max(100_000)
 
@@ -10,6 +11,38 @@ const text = z.string().max(100_000)
  */
 export const loadSchema = z.record(text, text)
 export type Load = Readonly<z.infer<typeof loadSchema>>
+
+/** A part of a load as a number. `count`: lanes, agents, operations per second and so on. */
+export interface Amount {
+  readonly value: number
+  readonly unit: 'count' | 'bytes' | 'bytes/s'
+}
+
+/** Reads a part of a load, or the value of a step, such as "4KiB" or "8". Null if it isn't one amount. This and `opsOf` are their only readers. */
+export function amountOf(part: string | undefined): Amount | null {
+  if (part === undefined) return null
+  if (/^\d+(\.\d+)?$/.test(part)) return { value: Number(part), unit: 'count' }
+
+  const rate = parseByteRate(part)
+  if (rate !== undefined) return { value: rate.amount * rate.unitBytes, unit: 'bytes/s' }
+
+  const bytes = parseSize(part)
+  return bytes === undefined ? null : { value: bytes, unit: 'bytes' }
+}
+
+/** Returns the operations of a load, as `paceline load` names them: "get", "randread". A mix has several. Empty if they are unknown. */
+export function opsOf({ op }: Load): string[] {
+  return op?.split(',').map((share) => share.split(':')[0] ?? '') ?? []
+}
+
+/** The operations on blocks of files, as a load names them. */
+export const BLOCK_OPS: readonly string[] = ['read', 'write', 'randread', 'randwrite']
+
+/** Returns the `io_rate` of a load, divided by `divisor`, in the unit that it has. Undefined if it has none. */
+export function dividedRate({ io_rate: text }: Load, divisor: number): string | undefined {
+  const { amount = Number(text), unit = '' } = parseByteRate(text ?? '') ?? {}
+  return Number.isNaN(amount) ? text : `${Number((amount / divisor).toPrecision(12))}${unit}`
+}
 
 /** What one agent can have in flight for one load, over all its targets. If agents differ, it is the most of any. */
 export const depthSchema = z.object({

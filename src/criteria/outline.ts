@@ -115,9 +115,14 @@ const stageOutlineSchema = z.object({
   iterations: z.array(iterationSchema),
 })
 
+/** The commands that generate their own plans. */
+export const MAKERS = ['load', 'profile', 'check', 'diagnose'] as const
+
 export const outlineSchema = z.object({
-  /** Of the plan; empty if it has none. */
+  /** The title of the plan; empty if it has none. */
   name: text,
+  /** The command that has generated the plan; null if a person wrote it. Missing before format 13, unless a migration adds it. */
+  madeBy: z.enum(MAKERS).nullable().optional(),
   /** Where the plan's limits come from. */
   source: text.optional(),
   /** URIs of the storage under test. */

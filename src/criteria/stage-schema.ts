@@ -402,10 +402,8 @@ export const firstFields = {
     ),
   expectations: z
     .array(expectationResultSchema)
-    .default([])
-    .describe(
-      'each limit of `expect`, and the value that was reached. A repeated stage has them only in its last iteration',
-    ),
+    .optional()
+    .describe('only in folders up to format 12; read `answers[].expectations`'),
   verified: z.object({ reads: number, bytes: number }).optional().describe('the reads and bytes that `verify` checked'),
   ...pauseFields,
   ...commandFields,
@@ -423,9 +421,7 @@ export const lastFields = {
     .array(diagnosticSchema)
     .default([])
     .describe('the `causes` with their messages, limited to five pauses and five outages'),
-  notes: z
-    .array(text)
-    .describe('the messages in the field `diagnostics` that concern failures, missing work or bottlenecks'),
+  notes: z.array(text).optional().describe('only in folders up to format 12; read `diagnostics`'),
   ...timelineFields,
 }
 

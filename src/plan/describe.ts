@@ -183,9 +183,10 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
   })
   const requests = requestSettingsOf(plan)
   // In the order of the schema, so that a rebuilt folder has the same bytes.
-  const { name, source, mustVerify, removal } = plan.outline
+  const { name, madeBy, source, mustVerify, removal } = plan.outline
   return {
     name,
+    madeBy,
     ...(source !== undefined && { source }),
     targets: [...new Set(targets)],
     ...(requests.length > 0 && { requests }),

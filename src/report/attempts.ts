@@ -3,6 +3,7 @@
 import { someOf } from '../barrier/mod.ts'
 import type { RunSummary } from '../criteria/mod.ts'
 import { formatCount, formatMeasured, formatRate, formatSeconds } from '../shared/format.ts'
+import { areTooFew } from './few-operations.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
 
@@ -32,7 +33,8 @@ export function interruptedTable({ resumed = [] }: RunSummary): Table {
     .flatMap(({ interrupted }, at) => interrupted.map((one) => ({ ...one, attempt: at + 1 })))
     .flatMap(({ sequence, name, seconds, ops, attempt }) =>
       ops.map(({ op, count, errors, opsPerSecond, p99Us, maxUs }): Row => {
-        const latencies = [p99Us, maxUs].map((us) => (count === 0 ? '-' : formatMeasured(us, 'us')))
+        const p99 = areTooFew('p99', [{ count }]) ? '-' : formatMeasured(p99Us, 'us')
+        const latencies = [p99, count === 0 ? '-' : formatMeasured(maxUs, 'us')]
         const counts = [formatCount(count), formatCount(errors), formatRate(opsPerSecond)]
         const texts = [`${sequence} ${name}`, op, `${attempt}`, formatSeconds(seconds), ...counts, ...latencies]
         return { cells: texts.map((text) => ({ text })) }

@@ -6,7 +6,7 @@ import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
 import type { ChartedPart } from './charts.ts'
-import { areTooFew } from './percentiles.ts'
+import { areTooFew } from './few-operations.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns, valueCell } from './tables.ts'
 

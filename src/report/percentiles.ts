@@ -1,16 +1,9 @@
-/** A percentile needs enough operations: the p99 of 40 is only their maximum. Tables leave it out, and files keep it. Pure. */
+/** The figures of a measurement that people get to see. Pure. */
 
-import { type Figures, metricOf, ofMainLoad, type Reading, readingIn, type StageSummary } from '../criteria/mod.ts'
+import { ofMainLoad, type Reading, readingIn, type StageSummary } from '../criteria/mod.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
-
-type Counted = Pick<Figures, 'count' | 'unanswered'>
-
-/** Tells whether `metric` is a percentile that these operations together are too few for. */
-export function areTooFew(metric: string, ops: readonly Counted[]): boolean {
-  const { tail = 0 } = metricOf(metric) ?? {}
-  return tail > 0 && sum(ops, ({ count, unanswered = 0 }) => count + unanswered) < Math.round(1 / tail)
-}
+import { areTooFew } from './few-operations.ts'
 
 /** Returns a figure of a measurement, unless it is a percentile that all its runs together have too few operations for. */
 export function tellingReading(

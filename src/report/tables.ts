@@ -16,7 +16,7 @@ import { medianOf } from '../results/mod.ts'
 import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
-import { areTooFew } from './percentiles.ts'
+import { areTooFew } from './few-operations.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */

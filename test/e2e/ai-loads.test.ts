@@ -6,6 +6,7 @@ import { expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
 import { startScript } from '../io/stores/s3-servers.ts'
 import { planOf } from '../plan/agents.ts'
+import { messagesOf } from '../results/messages.ts'
 import { Cluster } from './cluster.ts'
 
 const NAMES = ['a', 'b', 'c']
@@ -41,7 +42,7 @@ it('the others continue if the leader is killed during a checkpoint, which is th
   await submit.ended
   const { status, stages } = await readSummary(await cluster.results())
   expect([status, ...stages.map(({ checkpoint }) => checkpoint?.parts)]).toEqual(['completed', 4, 6, 4, 6])
-  expect(stages[0]?.notes).toContain('The checkpoint is incomplete: only 4 of 6 parts were saved')
+  expect(messagesOf(stages[0])).toContain('The checkpoint is incomplete: only 4 of 6 parts were saved')
   expect(submit.stdout).toMatch(/save \| .*\n +6 B saved by 6 ranks\n +1 of 2 checkpoints incomplete/)
 })
 

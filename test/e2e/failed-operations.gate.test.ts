@@ -1,6 +1,7 @@
 /** Failed operations show on the terminal, in the summary and in the exit code. */
 
 import { expect, it } from 'vitest'
+import { messagesOf } from '../results/messages.ts'
 import { Cluster } from './cluster.ts'
 
 const OBJECTS = 20
@@ -39,7 +40,7 @@ it('below the allowed share a stage is degraded, above it the plan is aborted', 
   expect([gets.count > 0, gets.errors > 0, of]).toEqual([true, true, 1000])
   const share = Number((gets.errors / 10).toFixed(1))
   const note = `${gets.errors} of 1,000 gets failed (${share} %): does not exist (ENOENT)`
-  expect(read).toMatchObject({ outcome: 'degraded', notes: expect.arrayContaining([note]) })
+  expect([read?.outcome, messagesOf(read)]).toEqual(['degraded', expect.arrayContaining([note])])
 
   const shown = await cluster.submit(plan(cluster.target, '0.9'))
   expect(await shown.ended).toMatchObject({ code: 0 })

@@ -7,6 +7,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { tempFolder } from '../io/helpers.ts'
+import { messagesOf } from '../results/messages.ts'
 import { files, tables } from './lookup-kind.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
@@ -65,7 +66,7 @@ it('a new kind compiles, runs, and shows everywhere', { timeout: 180_000 }, asyn
     lookup: { misses: 100 },
   })
   expect(summary.answers[0].expectations).toEqual([{ text: 'misses below 5', value: '100', isMet: false }])
-  expect(summary.stages[0].notes).toEqual(
+  expect(messagesOf(summary.stages[0])).toEqual(
     expect.arrayContaining(['100 lookups found nothing', 'agent-1, agent-2: Looked up absent']),
   )
   expect(readFileSync(path.resolve(copy, results, 'report.html'), 'utf8')).toContain('root-run-2')

@@ -41,11 +41,14 @@ it('ends the rounds on all peers alike, and tells that an expectation is not met
       ['after', undefined],
     ])
   }
-  const [first, second, last] = (await readSummary(await cluster.results())).stages
-  expect([first, second]).toMatchObject(Array(2).fill({ steady: null, repeated: null, expectations: [] }))
+  const { stages, answers } = await readSummary(await cluster.results())
+  const [first, second, last] = stages
+  expect([first, second]).toMatchObject(Array(2).fill({ steady: null, repeated: null }))
   expect(last).toMatchObject({
     steady: { rounds: 3, window: 3, isSteady: true },
     repeated: { runs: 3, ops: [{ op: 'put' }] },
+  })
+  expect(answers[0]).toMatchObject({
     expectations: [
       { text: 'ops/s above 1,000,000,000', isMet: false },
       // The errors of the lost agent are unknown.

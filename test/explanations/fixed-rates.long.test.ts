@@ -1,6 +1,7 @@
 /** Advice about loads at a fixed rate, and about throttling, is taken in real runs. */
 
 import { describe, expect, it } from 'vitest'
+import { messagesOf } from '../results/messages.ts'
 import { expectFaster, type KnownBucket, loadGets, type Ran, runGets, runKnown, TARGET } from './known.ts'
 
 const MORE_LANES = /Raise (--)?concurrency/
@@ -24,7 +25,7 @@ describe('a missed rate', () => {
 
     expect(codes).toContain('RATE_LAGGED')
     expect(printed).toContain('A thread of the client was busy')
-    expect(`${printed} ${load.notes}`).not.toMatch(/raise (the |--)?concurrency|or the storage/i)
+    expect(`${printed} ${messagesOf(load)}`).not.toMatch(/raise (the |--)?concurrency|or the storage/i)
   })
 
   it('stays missed with more lanes, if the storage is at its limit', async () => {
@@ -58,7 +59,7 @@ describe('a storage that throttles', () => {
     const bucket = { ms: 100, slots: 4, refuses: true }
     const before = await loadGets('--io-rate 200 --concurrency 16', bucket)
     expect(before.printed).toContain('lower the depth or the rate')
-    expect(`${before.printed} ${before.load.notes}`).not.toMatch(MORE_LANES)
+    expect(`${before.printed} ${messagesOf(before.load)}`).not.toMatch(MORE_LANES)
 
     for (const flags of ['--io-rate 200 --concurrency 2', '--io-rate 1 --concurrency 16']) {
       expect((await loadGets(flags, bucket)).codes).not.toContain('STORAGE_THROTTLED')

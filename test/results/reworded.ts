@@ -53,7 +53,6 @@ function sameWithOtherViews(summary: RunSummary): void {
   const stages = summary.stages.map((stage) => ({
     ...stage,
     diagnostics: [invented],
-    notes: ['zorp'],
     agents: stage.agents.map((agent) => ({ ...agent, warnings: ['zorp'], limits: ['zorp'] })),
   }))
 

@@ -18,7 +18,7 @@ export const PLAN_KEYS = [
   ...REQUEST_KEYS,
   ...SAFEGUARD_KEYS,
   ...words(`
-    name source target offset size duration concurrency threads warmup_period prepare workload io_rate stages shift cache steps
+    name made_by source target offset size duration concurrency threads warmup_period prepare workload io_rate stages shift cache steps
     stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs before during
     multi_endpoint verify part_size part_concurrency versioning dynamic_put_pool op_timeout error_handling perf_log
     op_log op_log_path skip distributed answer versioned_tasks huge_pages max_size jobs depth files_per_job

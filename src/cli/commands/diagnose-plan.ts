@@ -1,7 +1,7 @@
 /** The plan of `paceline diagnose`. Pure. */
 
 import { stringify } from 'yaml'
-import { DIAGNOSIS, LOADS, type LoadName, type Pass, stageOfPass } from '../../criteria/mod.ts'
+import { LOADS, type LoadName, type Pass, stageOfPass } from '../../criteria/mod.ts'
 import { durationText, sizeText } from '../../shared/quantities.ts'
 import { isRemote } from '../../shared/uri.ts'
 
@@ -55,7 +55,8 @@ export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisS
   const set = (base_uri: string, size: string) => ({ ensure_objects: [{ base_uri, count, size }] })
   const check = { ...on({ op: 'get', path: 'small/*' }), epochs: 1, steps: { endpoint: 'each' }, ...strict }
   const plan = {
-    name: DIAGNOSIS,
+    name: 'diagnose',
+    made_by: 'diagnose',
     target: uris[0],
     ...(hasEndpoints ? { multi_endpoint: { endpoints: uris } } : {}),
     duration: durationText(timeMs),

@@ -92,5 +92,5 @@ async function isFile(file: string): Promise<boolean> {
 function standInPlan(verb: string, target: string): string {
   const place = `${(folderOf(verb, target, true) ?? target).replace(/\/+$/, '')}/`
   const put = { type: 'execute', duration: '1s', workload: [{ op: 'put', path: 'objects/', size: '1MiB' }] }
-  return planText(verb, { target: place }, [put, CLEANUP])
+  return planText('profile', { target: place }, [put, CLEANUP])
 }

@@ -29,8 +29,8 @@ export function deviceFill(
  * Returns the YAML of a generated plan with these top-level keys and stages, after a validation stage. `verb`: the name of the command, and
  * of the plan.
  */
-export function planText(verb: string, keys: Keys, stages: readonly Keys[]): string {
-  const plan = { name: verb, ...keys, stages: [{ name: 'check', type: 'validation' }, ...stages] }
+export function planText(verb: 'load' | 'profile', keys: Keys, stages: readonly Keys[]): string {
+  const plan = { name: verb, made_by: verb, ...keys, stages: [{ name: 'check', type: 'validation' }, ...stages] }
   const document = new Document(plan, { aliasDuplicateObjects: false })
 
   visit(document, {

@@ -43,7 +43,7 @@ export async function lostHostNotice({ mesh, plan, agents, origin }: PlanToStart
   if (agentsByHost.length < 2 || survivesLoss(plan, agentsByHost)) return null
 
   const risk = 'The loss of one host would end this run'
-  const isFixed = origin?.isGenerated === true && !PLANS_WITH_SET.includes(plan.outline.name)
+  const isFixed = origin?.isGenerated === true && !PLANS_WITH_SET.includes(plan.outline.madeBy ?? '')
   if (isFixed) return `${risk}.`
 
   const policy = keepsMajority(agentsByHost) ? 'majority' : 'best_effort'

@@ -6,8 +6,9 @@ import { withStandIns } from '../shown.ts'
 import { withoutDefaults } from './defaults.ts'
 import { Spellings } from './spellings.ts'
 
-/** These say who the clients are, or name other runs. */
-const NO_SETTING = /^(agent_names|cleanup_run|left_behind|distributed\.ssh|distributed\.agents\[\d+\]\.(id|address))\b/
+/** These say who the clients are or which command made the plan, or name other runs. */
+const NO_SETTING =
+  /^(made_by|agent_names|cleanup_run|left_behind|distributed\.ssh|distributed\.agents\[\d+\]\.(id|address))\b/
 /** It only says when an agent is lost. Generated plans of older releases lack it, and must still compare as equal. */
 const WAITS_FOR_SILENT = /\.wait_for_silent$/
 /** It doesn't matter whether a variable came from the shell, and older plans have all of them under `env`. */

@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import { barrierLimits } from '../../barrier/mod.ts'
+import { MAKERS } from '../../criteria/mod.ts'
 import { plainName } from '../../shared/names.ts'
 import { acceleratorsMax, agentsMax, environment, execute, hybrid, stageTypes, threads } from '../kinds/mod.ts'
 import { storeKeys } from '../language/object-storage.ts'
@@ -166,6 +167,12 @@ export const stageKeys = { ...withoutInherited(loadKeys), ...commonKeys }
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
+  made_by: z
+    .enum(MAKERS)
+    .optional()
+    .describe(
+      'The command that has generated this plan. The results get the advice of that command, or its diagnosis.',
+    ),
   source: text('a text', 1000)
     .optional()
     .describe('Where the limits in expect come from, such as a contract. Acceptance records quote this text.'),

@@ -219,7 +219,12 @@ export class Schedule {
         return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
       }),
     }))
-    return { name: written.name ?? '', ...(written.source && { source: written.source }), stages }
+    return {
+      name: written.name ?? '',
+      madeBy: written.made_by ?? null,
+      ...(written.source && { source: written.source }),
+      stages,
+    }
   }
 }
 

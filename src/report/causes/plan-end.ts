@@ -9,14 +9,7 @@ import {
   STOPPED_ALONE,
   type StopRequest,
 } from '../../barrier/mod.ts'
-import {
-  adviceOnAbort,
-  adviceOnLoss,
-  DIAGNOSIS,
-  type RunSummary,
-  rowOf,
-  type StageSummary,
-} from '../../criteria/mod.ts'
+import { adviceOnAbort, adviceOnLoss, type RunSummary, rowOf, type StageSummary } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { codesOf, describeFailures, type Keys } from './failures.ts'
 import { describeExcluded, describeTooFew, haveAllEnded } from './losses.ts'
@@ -45,7 +38,7 @@ interface EndOptions {
 const STOPPERS: Partial<Record<StopRequest['by'], string>> = { ctrl_c: 'Ctrl-C', signal: 'a signal' }
 
 /** The plans of these commands need all their agents. */
-const WITH_FIXED_BARRIERS = ['check', DIAGNOSIS]
+const WITH_FIXED_BARRIERS = ['check', 'diagnose']
 
 /** Tells whether this cause follows from any early end of a plan, so that the sentence about the end explains it. */
 export function followsEnd({ code }: Mention): boolean {
@@ -79,7 +72,7 @@ function failedAtEnd(run: Pick<RunSummary, 'stages'>): StageSummary['agents'] {
 export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | null {
   const { status, ending, stages } = run
   const { barrier: key = '--set barrier' } = options
-  const barrier = WITH_FIXED_BARRIERS.includes(run.outline?.name ?? '') ? null : key
+  const barrier = WITH_FIXED_BARRIERS.includes(run.outline?.madeBy ?? '') ? null : key
   if (status === 'completed') return null
   if (status === 'running') return { cause: "The run didn't end: it was killed, or is still running.", step: '' }
   if (status === 'excluded')

@@ -173,7 +173,7 @@ function differences(runs: readonly MeasuredRun[], sweepsAgents: boolean): strin
 
 /** `paceline profile` fits its data into the free space, so the same command may run different plans. */
 function profileSizes(runs: readonly MeasuredRun[]): string[] {
-  const profiles = runs.map(({ settings }) => settings).filter(({ plan }) => plan?.get('name') === 'profile')
+  const profiles = runs.flatMap(({ madeBy, settings }) => (madeBy === 'profile' ? settings : []))
   const keys = differingSettings(profiles).flatMap(({ key, values }) => (values.includes(NOT_SET) ? [] : key))
 
   // Another --time or --block-size explains the sizes.

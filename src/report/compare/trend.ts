@@ -82,19 +82,13 @@ export function changeOfFew(all: readonly (number | null)[]): Change[] {
 }
 
 /**
- * Returns a series for each load curve that two or more runs have: in each run, the headline figure of the curve's chosen step, such as its
+ * Returns a series for each load curve that two or more runs have: in each run, the headline figure of the curve's judged step, such as its
  * knee, even if that step differs between runs. Chance may move a knee, so the first sentence compares equal steps instead.
  */
 export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
   const answers = runs.map(({ steps }) =>
     steps.filter(
-      (one) =>
-        one.isChosen &&
-        one.isWhole &&
-        one.entry === null &&
-        isCurve(one.steps) &&
-        !one.isFound &&
-        one.phase === one.part,
+      (one) => one.isJudgedStep && one.isWhole && isCurve(one.steps) && !one.isFound && one.phase === one.part,
     ),
   )
   const metrics = new Map(answers.flat().map(({ part, headline }) => [part, headline ?? 'ops']))
@@ -104,7 +98,8 @@ export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
     const values = chosen.map((one) => readingIn(one?.measurements ?? [], metric)?.value ?? null)
     if (values.filter((value) => value !== null).length < 2) return []
 
-    const { noise = null, changes = [] } = historyOfValues({ metric, op: null }, values) ?? {}
+    const calm = values.map((value, at) => (chosen[at]?.interference === null ? value : null))
+    const { noise = null, changes = [] } = historyOfValues({ metric, op: null }, calm) ?? {}
     const step = [...new Set(chosen.flatMap((one) => (one === undefined ? [] : stepsText(one))))].join(' or ')
     return { stage, step, metric, unit: unitOf({ metric }), isHeadline: true, values, noise, changes }
   })

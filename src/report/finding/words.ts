@@ -81,7 +81,7 @@ function termsOf({ line, outline, storage }: RunSummary, hasServers: boolean): R
   const mayHaveServers = storage.length === 0 || !storage.every(({ fileSystem }) => isOfOneHost(fileSystem))
   const askServers = mayHaveServers && !hasServers ? '. --servers can show more' : ''
 
-  if (line === undefined && outline.name !== 'profile') {
+  if (line === undefined && outline.madeBy !== 'profile') {
     const sweep = 'steps: { concurrency: [8, 32, 128] }'
     return { moreDepth: 'Raise concurrency', rate: 'io_rate', threads: 'threads in the plan', sweep, askServers }
   }

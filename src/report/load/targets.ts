@@ -6,7 +6,7 @@ import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
 import { parseSize } from '../../shared/quantities.ts'
 import { countsInTotals } from '../../work/operations.ts'
-import { areTooFew } from '../percentiles.ts'
+import { areTooFew } from '../few-operations.ts'
 import type { TonedText } from '../shown.ts'
 
 /** A target is clearly slower below this share of the others' rate. Drives of one model differ by about a tenth. */

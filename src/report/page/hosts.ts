@@ -3,6 +3,7 @@
 import { isCompared } from '../../shared/compared-agents.ts'
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { areTooFew } from '../few-operations.ts'
 import type { ReportData, ReportStage } from '../types.ts'
 import { pictureButton } from './charts/picture.ts'
 import { type Child, h, muted, percent, section } from './dom.ts'
@@ -63,7 +64,7 @@ function hostsOf(stage: ReportStage) {
   const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []
     const [rate, mibPerSecond] = [sum(ops, (one) => one.opsPerSecond), sum(ops, (one) => one.mibPerSecond)]
-    const p99Us = Math.max(...ops.map((one) => one.p99Us))
+    const p99Us = areTooFew('p99', ops) ? null : Math.max(...ops.map((one) => one.p99Us))
     const value = latency === null ? rate : ops.find(({ op }) => op === latency.op)?.[`${latency.metric}Us`]
     return value === undefined ? [] : [{ name, rate, mibPerSecond, p99Us, value, kind: slow.has(name) ? 'slow' : '' }]
   })
@@ -111,7 +112,8 @@ function hostRow(
   highest: number,
 ): HTMLElement {
   const width = percent(value / highest)
-  const title = `${name}: ${formatRate(own)} ops/s, ${formatThroughput(mibPerSecond)}, p99 ${formatMicroseconds(p99Us)}`
+  const p99 = p99Us === null ? '' : `, p99 ${formatMicroseconds(p99Us)}`
+  const title = `${name}: ${formatRate(own)} ops/s, ${formatThroughput(mibPerSecond)}${p99}`
   return h(
     'li',
     { class: `host ${kind}`, title },

@@ -11,6 +11,7 @@ import {
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { skewText } from '../../shared/start-skew.ts'
+import { areTooFew } from '../few-operations.ts'
 import type { AgentFigures, OpFigures, ReportData, ReportStage } from '../types.ts'
 import { h, muted, section } from './dom.ts'
 import { resultsPart } from './results.ts'
@@ -64,8 +65,8 @@ const FIGURES: readonly Detail<Row>[] = [
 ]
 
 function latencyColumn({ title, key }: ReportData['latencies'][number]): Detail<Row> {
-  const cellOf = (row: Row) =>
-    cell(row.count === 0 && !row.unanswered ? null : row[key], (us) => formatMeasured(us, 'us'))
+  const isShown = (row: Row) => row.count + (row.unanswered ?? 0) > 0 && !areTooFew(key.slice(0, -'Us'.length), [row])
+  const cellOf = (row: Row) => cell(isShown(row) ? row[key] : null, (us) => formatMeasured(us, 'us'))
   return [title, cellOf, { unit: 'us' }]
 }
 

@@ -1,6 +1,7 @@
 /** The part of the run that the reader has zoomed to. All charts over time share it, and a bar at the bottom has its figures. */
 
 import { formatCount, formatMicroseconds, formatRate, formatSeconds, formatThroughput } from '../../shared/format.ts'
+import { areTooFew } from '../few-operations.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import { figuresIn, type PeriodFigures, stagesIn, widened } from './charts/intervals.ts'
 import { describePeriod, type Period, windowOf } from './clock.ts'
@@ -67,7 +68,10 @@ function rowsOf(stage: StageSeries, name: string, period: Period): Row[] {
 
 function percentileColumn(name: 'p50' | 'p99'): Detail<Row> {
   const cellOf = (row: Row) =>
-    cell(row[`${name}Us`], (us) => `${row.hasUpperLimits ? 'at most ' : ''}${formatMicroseconds(us)}`)
+    cell(
+      areTooFew(name, [{ count: Math.round(row.ops) + row.errors }]) ? null : row[`${name}Us`],
+      (us) => `${row.hasUpperLimits ? 'at most ' : ''}${formatMicroseconds(us)}`,
+    )
   return [name, cellOf, { unit: 'us' }]
 }
 

@@ -1,6 +1,6 @@
 /** Says a load and its parts in words. Pure. */
 
-import { LANES, type Load, mainAndNeighbour, type Outline } from '../../criteria/mod.ts'
+import { amountOf, BLOCK_OPS, LANES, type Load, mainAndNeighbour, type Outline, opsOf } from '../../criteria/mod.ts'
 import { formatCount, plural } from '../../shared/format.ts'
 
 const TITLES: Readonly<Record<string, string>> = {
@@ -58,9 +58,14 @@ export function titleOfPart(part: string): string {
 export function valueText(part: string, value: string | undefined): string {
   if (value === undefined)
     return { io_rate: 'no limit', 'io_rate.distribution': 'even', beside: 'nothing' }[part] ?? 'default'
-  if (part === 'io_rate' && /^\d+$/.test(value)) return `${formatCount(Number(value))} ops/s`
+  if (part === 'io_rate' && isWhole(value)) return `${formatCount(Number(value))} ops/s`
 
   return /size$|^io_rate$/.test(part) ? value.replace(/(\d)([KMGTP]?i?B)\b/g, '$1 $2') : value
+}
+
+function isWhole(value: string): boolean {
+  const amount = amountOf(value)
+  return amount?.unit === 'count' && Number.isInteger(amount.value)
 }
 
 /** Says a part of the load with its value, for a legend or a sentence: "4 KiB", "depth 8", "2 agents", "sync=end". */
@@ -72,7 +77,7 @@ export function partInWords(part: string, value: string | undefined): string {
   if (part === 'concurrency' || part === 'depth') return `depth ${value}`
 
   const isCounted =
-    ['jobs', 'agents', 'targets', 'requests', 'threads', 'accelerators'].includes(part) && /^\d+$/.test(value)
+    ['jobs', 'agents', 'targets', 'requests', 'threads', 'accelerators'].includes(part) && isWhole(value)
   if (isCounted) return plural(Number(value), part.slice(0, -1))
   return value === 'true' ? part : `${part}=${value}`
 }
@@ -84,7 +89,7 @@ export function partInWords(part: string, value: string | undefined): string {
 export function loadInBrief(load: Load, name: string, varying: readonly string[] = []): string {
   const needed = (part: string): boolean => varying.includes(part)
   const { op, size, block_size: block, io_rate: rate, agents } = load
-  const isOnBlocks = op !== undefined && /^((rand)?(read|write)(:[\d.]+)?,?)+$/.test(op)
+  const isOnBlocks = op !== undefined && opsOf(load).every((one) => BLOCK_OPS.includes(one))
   const moved = isOnBlocks ? block : size
 
   const showsLanes = rate === undefined || LANES.some(needed)
@@ -96,7 +101,7 @@ export function loadInBrief(load: Load, name: string, varying: readonly string[]
 
   return [
     ...(moved === undefined ? [] : [valueText('size', moved)]),
-    op === undefined ? name : op.includes(':') ? op : (OPS_IN_WORDS[op] ?? `${op}s`),
+    op === undefined ? name : opsOf(load).length > 1 ? op : (OPS_IN_WORDS[op] ?? `${op}s`),
     ...(isOnBlocks && size !== undefined && needed('size') ? [`on ${valueText('size', size)}`] : []),
     ...(!isOnBlocks && block !== undefined && needed('block_size') ? [`in ${partInWords('block_size', block)}`] : []),
     ...(at.length === 0 ? [] : [`at ${at.join(' and ')}`]),
@@ -124,7 +129,7 @@ function lanesInWords({ concurrency, jobs, depth, targets }: Load, varying: read
 
   const inJobs = partInWords('jobs', jobs)
   if (depth === undefined) return [inJobs]
-  const isOfEachJob = /^\d+$/.test(depth) && (targets === undefined || concurrency === undefined)
+  const isOfEachJob = isWhole(depth) && (targets === undefined || concurrency === undefined)
   return isOfEachJob ? [`depth ${depth} in ${inJobs}`] : [`a total depth of ${concurrency} in ${inJobs}`]
 }
 
@@ -148,7 +153,7 @@ function neighbourInWords(load: Load, isWanted: (part: string) => boolean): stri
   const block = load.block_shares === undefined ? shown('block_size') : shown('block_shares')
   const rate = load.io_rate === undefined ? [] : [valueText('io_rate', load.io_rate)]
   const rest = [...block, ...shown('size', load.block_size === undefined ? '' : 'on '), ...shown('concurrency', 'x ')]
-  const op = load.op?.includes(':') && !isWanted('op') ? 'mixed' : load.op
+  const op = opsOf(load).length > 1 && !isWanted('op') ? 'mixed' : load.op
   // A narrow column cuts the end, and the rate differs most often.
   return [op, rate.length > 0 && rest.length > 0 ? `${rate},` : rate, rest].flat().join(' ')
 }

@@ -3,12 +3,14 @@
 import {
   type AnswerPoint,
   type Depth,
+  dividedRate,
   FINDINGS,
   LANES,
   type Load,
   loadFrom,
   mainAndNeighbour,
   ofMainLoad,
+  opsOf,
   type RunSummary,
   type StageSummary,
   wasBuffered,
@@ -116,7 +118,7 @@ function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly St
 
   return loadFrom({
     ...load,
-    io_rate: load.io_rate?.replace(/^[\d.]+/, (amount) => `${ofEachTarget(Number(amount), load)}`),
+    io_rate: dividedRate(load, Number(load.targets ?? 1)),
     size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results.map(ofMainLoad)) : null),
     buffered: load.buffered ?? wasBuffered(results.map(ofMainLoad)),
     jobs,
@@ -142,12 +144,12 @@ function withoutFollowers(curve: readonly LoadedPoint[]): readonly LoadedPoint[]
 
 /** Without jobs, each lane of a sequential load is a stream of its own, and the lanes of a random load share all files. */
 function jobsOf(load: Load, results: readonly StageSummary[]): number | null {
-  const { jobs, concurrency, op = '' } = load
+  const { jobs, concurrency } = load
   if (jobs !== 'auto' && jobs !== 'none') return Number(jobs) || null
 
   const found = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.jobs ?? []))
   if (found.length > 0) return ofEachTarget(Math.max(...found), load)
-  return /\b(read|write)\b/.test(op) ? Number(concurrency) || null : 1
+  return opsOf(load).some((op) => op === 'read' || op === 'write') ? Number(concurrency) || null : 1
 }
 
 /** No plan knows the size of existing objects. A mean of mixed sizes is hardly ever a whole number of sectors or kilobytes. */

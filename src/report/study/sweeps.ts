@@ -1,13 +1,24 @@
 /** Gathers measurements into sweeps, for the report of one run and for comparisons. Pure. */
 
-import { type AnswerPoint, metricOf, type Reading, type RunSummary, readingIn, speedOf } from '../../criteria/mod.ts'
+import {
+  type AnswerPoint,
+  amountOf,
+  BLOCK_OPS,
+  metricOf,
+  opsOf,
+  type Reading,
+  type RunSummary,
+  readingIn,
+  speedOf,
+} from '../../criteria/mod.ts'
 import { isLevelKnee } from '../../results/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
+import { tellingReading } from '../percentiles.ts'
 import { loadOfChart } from './chart-load.ts'
 import { partInWords, titleOfPart, valueText, wholeLoadInWords } from './load-words.ts'
 import { keyOf, type Loaded, type LoadedPoint, loadedPoints } from './points.ts'
 import type { Sweep, SweepPoint } from './types.ts'
-import { amountOf, asInFlight, inOrder, valuesOf, varyingParts } from './varying.ts'
+import { asInFlight, inOrder, valuesOf, varyingParts } from './varying.ts'
 
 /** What a chart says about a point besides its figures. */
 export interface Marks extends Pick<SweepPoint, 'mark' | 'tone'>, Pick<Sweep, 'limitUs' | 'isSearch'> {
@@ -20,19 +31,27 @@ export interface Marks extends Pick<SweepPoint, 'mark' | 'tone'>, Pick<Sweep, 'l
 export interface Swept extends Loaded {
   readonly group: string
   readonly marks: Marks
+  /** Without percentiles that have too few operations. */
   readonly metrics: readonly Reading[]
 }
 
 /** Fewer stages with the same operations are more likely different tests. */
 const STAGES_MIN = 3
+const DATA_OPS = ['get', 'put', ...BLOCK_OPS]
 
 /** Returns the sweeps of one run: for each phase whose load varies, its figures at each load. */
 export function sweepsOfRun(summary: RunSummary): Sweep[] {
   const points = answeringPoints(loadedPoints(summary))
   return sweepsOf(
-    points.map((point) => ({ ...point, group: '', marks: marksOf(point) })),
+    points.map((point) => ({ ...point, group: '', marks: marksOf(point), metrics: drawnReadings(point) })),
     medianOf,
   )
+}
+
+/** A curve with a limit on its p99 was judged by that, however few operations it has. */
+function drawnReadings(point: LoadedPoint): readonly Reading[] {
+  const isJudged = (name: string): boolean => name === 'p99' && point.stage?.limit !== undefined
+  return point.metrics.filter(({ name, op }) => isJudged(name) || tellingReading(point, name, op) !== undefined)
 }
 
 /** Without set-ups, and without the rounds that runs follow. */
@@ -88,8 +107,8 @@ export function speedOfSweep(all: readonly Pick<Swept, 'marks' | 'load'>[], part
   const [first = 'ops'] = all.map(({ marks }) => marks.speed)
   if (metricOf(first)?.ofOp === undefined) return first
 
-  const hasByteRates = parts.includes('io_rate') && all.some(({ load }) => load.io_rate?.endsWith('B/s'))
-  const movesData = all.some(({ load }) => /get|put|read|write/.test(load.op ?? 'get'))
+  const hasByteRates = parts.includes('io_rate') && all.some(({ load }) => amountOf(load.io_rate)?.unit === 'bytes/s')
+  const movesData = all.some(({ load }) => load.op === undefined || opsOf(load).some((op) => DATA_OPS.includes(op)))
   const isAboutBytes = hasByteRates || (movesData && parts.some((part) => part === 'size' || part === 'block_size'))
   return isAboutBytes || all.some(({ marks }) => marks.speed === 'throughput') ? 'throughput' : first
 }
@@ -159,7 +178,7 @@ function sweepOf(
       values: values.map((value) => ({
         text: valueText(key, value),
         words: partInWords(key, value),
-        amount: amountOf(value),
+        amount: amountOf(value)?.value ?? null,
       })),
     })),
     headline: speedOfSweep(own, parts),

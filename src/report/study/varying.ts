@@ -1,7 +1,6 @@
 /** Finds the parts of the load that vary within a phase, and puts its loads in order. Pure. */
 
-import { axisRank, LANES, type Load } from '../../criteria/mod.ts'
-import { parseByteRate, parseSize } from '../../shared/quantities.ts'
+import { amountOf, axisRank, LANES, type Load } from '../../criteria/mod.ts'
 import { keyOf, type Loaded } from './points.ts'
 
 /**
@@ -78,15 +77,6 @@ function lanePartsOf(
   return best
 }
 
-/** Parses a value of a load, such as "4KiB" or "8", into its number of bytes, lanes, agents and so on. Null if it isn't an amount. */
-export function amountOf(value: string | undefined): number | null {
-  if (value === undefined) return null
-
-  const rate = parseByteRate(value)
-  if (rate !== undefined) return rate.amount * rate.unitBytes
-  return /^\d+\.\d+$/.test(value) ? Number(value) : (parseSize(value) ?? null)
-}
-
 /**
  * Returns the distinct values of one parameter of these loads, with undefined (the default) first. Amounts ascend. Operations and mixes
  * (`op`) are sorted by name, because a loop may run them in any order. Other values keep their order.
@@ -95,7 +85,8 @@ export function valuesOf(loads: readonly Load[], part: string): (string | undefi
   const values = [...new Set(loads.map((load) => load[part]))]
   const given = values.filter((value) => value !== undefined)
 
-  if (given.every((value) => amountOf(value) !== null)) given.sort((a, b) => (amountOf(a) ?? 0) - (amountOf(b) ?? 0))
+  if (given.every((value) => amountOf(value) !== null))
+    given.sort((a, b) => (amountOf(a)?.value ?? 0) - (amountOf(b)?.value ?? 0))
   if (part === 'op') given.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
   return given.length < values.length ? [undefined, ...given] : given
 }

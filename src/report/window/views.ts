@@ -4,6 +4,7 @@ import { isLarge } from '../../criteria/mod.ts'
 import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import { RANKS } from '../../work/results/rate-range.ts'
 import type { Line } from '../../work/results/row-lines.ts'
+import { areTooFew } from '../few-operations.ts'
 import { machineCsvColumns } from '../machines/columns.ts'
 import { briefColumns, cellOf, headOf } from '../machines/shown.ts'
 import { machineTableLines } from '../machines/table-lines.ts'
@@ -103,13 +104,19 @@ function cellsOf(figures: WindowFigures): string[] {
     if (us !== null) return formatMicroseconds(us)
     return atMostUs === undefined ? UNKNOWN : `≤ ${formatMicroseconds(atMostUs)}`
   }
+  // An operation that failed may have a latency too.
+  const percentile = (name: 'p50' | 'p99'): string =>
+    figures.maxUs !== null && areTooFew(name, [{ count: figures.ops + figures.errors }])
+      ? '-'
+      : latency(figures[`${name}Us`], figures[`${name}AtMostUs`])
+
   return [
     formatRate(figures.opsPerSecond),
     formatThroughput(figures.mibPerSecond),
     formatCount(figures.errors),
     latency(figures.meanUs),
-    latency(figures.p50Us, figures.p50AtMostUs),
-    latency(figures.p99Us, figures.p99AtMostUs),
+    percentile('p50'),
+    percentile('p99'),
     latency(figures.maxUs),
   ]
 }

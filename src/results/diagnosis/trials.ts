@@ -1,6 +1,6 @@
 /** Reads what a diagnosis has measured from its summary. Pure. */
 
-import { DIAGNOSIS, LOADS, type LoadName, type RunSummary } from '../../criteria/mod.ts'
+import { LOADS, type LoadName, type RunSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { type HostSample, type LoadIteration, loadsIn } from '../checks/hosts/load-iterations.ts'
 
@@ -28,7 +28,7 @@ export function lostIn({ stages }: Measured): string[] {
 
 /** Returns the measurements of each load of a diagnosis that ran to its end. Empty if the plan isn't a diagnosis. */
 export function trialsIn(run: Measured): Trial[] {
-  if (run.outline.name !== DIAGNOSIS) return []
+  if (run.outline.madeBy !== 'diagnose') return []
 
   const loads = loadsIn(run)
   const lost = lostIn(run)

@@ -5,6 +5,7 @@
 
 import {
   type AnswerPoint,
+  amountOf,
   demandsRate,
   firstExpected,
   headlineOf,
@@ -211,7 +212,7 @@ export function stepsForRate<P extends AnswerPoint>(answers: readonly P[], point
  * asks for an answer in bytes.
  */
 function isAboutBytes(step: AnswerPoint['steps'][number]): boolean {
-  return isSize(step) || (step.setting === 'io_rate' && step.value.endsWith('B/s'))
+  return isSize(step) || (step.setting === 'io_rate' && amountOf(step.value)?.unit === 'bytes/s')
 }
 
 /**

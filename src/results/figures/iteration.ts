@@ -167,7 +167,6 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     failures,
     steady: null,
     repeated: null,
-    expectations: [],
     ...verifiedBy(processes),
     ...faultOfCredentials(processes),
     ...watchedBy(processes),
@@ -203,7 +202,6 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     causes,
     // These views are made last.
     diagnostics: [],
-    notes: [],
   }
   const reported = figured.map(({ result }) => result.metrics ?? {})
   return { ...measured, metrics: metricsOf(measured, stage, hasNeighbour, reported) }

@@ -20,7 +20,7 @@ import { readText, sizeOf, unreadableError } from './files/reading.ts'
 import { readHeard } from './heard-log.ts'
 import { decisionsInJournal, JOURNAL, lastDecided } from './journal.ts'
 import { layoutOf } from './migrations/layout.ts'
-import { migrateOutlineByReport } from './migrations/outline.ts'
+import { migrateOutlineByReport, withMaker } from './migrations/outline.ts'
 import { PLAN, SHOWN_PLAN } from './plan-files.ts'
 import { latenciesIn, latencyRowsIn, readPerf, readTotals } from './read-logs.ts'
 import { checkJson, outlineOfPlan, readDecisions, readObserved, readStoredSummary } from './reader.ts'
@@ -120,7 +120,7 @@ async function outlineOf(
   }
   if (summary !== null && !layoutOf(summary).hasOutline && !files.has(OUTLINE)) return summary.outline
   const read = async (dir: string) =>
-    checkJson(dir, OUTLINE, outlineSchema, await readText(path.join(dir, OUTLINE), null))
+    withMaker(checkJson(dir, OUTLINE, outlineSchema, await readText(path.join(dir, OUTLINE), null)))
   return (await files.read(OUTLINE, read)) ?? summary?.outline ?? (await ofPlan())
 }
 

@@ -14,6 +14,7 @@ import { FILE_BYTES_MAX, linesIn, readText, sizeOf, throwDamaged } from './files
 import { withEnding } from './migrations/end-of-plan.ts'
 import { withExpiry } from './migrations/expiry.ts'
 import { withFailureClasses } from './migrations/failures.ts'
+import { withMaker } from './migrations/outline.ts'
 import type { Read } from './migrations/private-texts.ts'
 import { migrateForShowing } from './migrations/shown.ts'
 import { hasLostChecks, migrateSummary, refuseNewerFormat } from './migrations/summary.ts'
@@ -129,7 +130,11 @@ export async function readStoredSummary(dir: string): Promise<RunSummary> {
 
   const summary = withEnding(checkDocument(dir, 'summary.json', summarySchema, withFailureClasses(document)))
   if (hasLostChecks(summary)) throwDamaged(dir, 'summary.json', 'it has no checks')
-  return withExpiry(await migrateSummary(summary, document, () => readText(planFileIn(dir), '')))
+  return withExpiry(
+    await migrateSummary({ ...summary, outline: withMaker(summary.outline) }, document, () =>
+      readText(planFileIn(dir), ''),
+    ),
+  )
 }
 
 /** Parses summary.json, and checks nothing. 1,000 agents add about 4 MB with each iteration, and no string may have more than 512 MiB. */
@@ -147,7 +152,9 @@ export async function readSummaryDocument(dir: string): Promise<unknown> {
 /** Reads a result folder's outline.json. If that is missing, the outline is made from the plan's YAML and the names of its members. */
 export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
-  return text === '' ? await outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
+  return text === ''
+    ? await outlineOfPlan(yaml, members)
+    : withMaker(checkJson(dir, 'outline.json', outlineSchema, text))
 }
 
 /** Loads the functions that need the parser of plans. A program that only reads results of today's format does without. */

@@ -33,7 +33,7 @@ interface Concluded {
  */
 export function answerOf(stage: StageOutline, concluded: Concluded): Answer[] {
   const { points, results, verdict } = concluded
-  const expectations = results.flatMap((iteration) => iteration.expectations)
+  const expectations = results.flatMap((iteration) => iteration.expectations ?? [])
   if (points.every(({ metrics }) => metrics.length === 0) && expectations.length === 0) return []
 
   const chosen = points.filter(({ isChosen }) => isChosen)

@@ -46,12 +46,13 @@ export function showBrokenLimits(results: readonly StageSummary[], standing: rea
     const broken = { text: describeLimit(values), value: describeReached(values), isMet: false }
     const isOfLimit = ({ text }: typeof broken): boolean => text === broken.text
 
-    const into = results.findLast(({ expectations }) => expectations.some(isOfLimit)) ?? results.at(-1)
+    const into = results.findLast(({ expectations = [] }) => expectations.some(isOfLimit)) ?? results.at(-1)
     if (into === undefined) return
 
     // Several entries are of several parts or sizes, which each names. They stay.
-    const isSingle = results.flatMap(({ expectations }) => expectations).filter(isOfLimit).length === 1
-    const at = isSingle ? into.expectations.findIndex((one) => isOfLimit(one) && one.isMet) : -1
-    into.expectations = at < 0 ? [...into.expectations, broken] : into.expectations.with(at, broken)
+    const isSingle = results.flatMap(({ expectations = [] }) => expectations).filter(isOfLimit).length === 1
+    const own = into.expectations ?? []
+    const at = isSingle ? own.findIndex((one) => isOfLimit(one) && one.isMet) : -1
+    into.expectations = at < 0 ? [...own, broken] : own.with(at, broken)
   }
 }

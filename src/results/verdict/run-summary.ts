@@ -52,7 +52,7 @@ export function summaryOf(record: PlanRecord, runId: string, end: End): RunSumma
     outline: record.outline,
   })
 
-  return { ...run, stages: run.stages.map((stage, at) => withViews(stage, stages[at]?.causes.length ?? 0)) }
+  return { ...run, stages: run.stages.map(withViews) }
 }
 
 /** Returns each leader and term of a run, with the sequence of its first decision. It leaves out decisions that an agent made alone. */

@@ -1,4 +1,4 @@
-/** The released fields `diagnostics` and `notes`: views of an iteration's causes. They are made last, and nothing judges by them. Pure. */
+/** The field `diagnostics`: a view of an iteration's causes. It is made last, and nothing judges by it. Pure. */
 
 import {
   type Cause,
@@ -7,7 +7,6 @@ import {
   type StageDiagnostic,
   type StageSummary,
   sentenceOf,
-  withAdvice,
   withPhrases,
 } from '../../criteria/mod.ts'
 
@@ -17,18 +16,9 @@ const SENTENCES_MAX = 5
 /** By the code of a cause that an iteration may have hundreds of: the cause that counts those without a sentence. */
 const COUNTED_BY = { PAUSED: 'MORE_PAUSES', OUTAGE: 'MORE_OUTAGES' } as const
 
-/**
- * Returns an iteration's summary with the fields `diagnostics` and `notes`, which put its causes into words. `diagnostics` is made from all
- * causes, and `notes` from the first `noted`: as in released versions, it lacks those that only the judging of a measurement adds.
- */
-export function withViews(stage: StageSummary, noted: number): StageSummary {
-  const viewOf = (causes: readonly Cause[]) => shortenCauses(causes).map((cause) => diagnosticOf(cause, stage))
-
-  return {
-    ...stage,
-    diagnostics: viewOf(stage.causes),
-    notes: viewOf(stage.causes.slice(0, noted)).map(withAdvice),
-  }
+/** Returns an iteration as summary.json has it: with its causes in words, and without its limits, which the answer of its stage has. */
+export function withViews({ expectations: _, ...stage }: StageSummary): StageSummary {
+  return { ...stage, diagnostics: shortenCauses(stage.causes).map((cause) => diagnosticOf(cause, stage)) }
 }
 
 /** Turns a cause into an entry of `diagnostics`, with its severity and its sentence. */

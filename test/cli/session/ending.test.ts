@@ -90,12 +90,12 @@ it('on a terminal, a wait for a host leaves no line, so the verdict stands there
 })
 
 it.each([
-  ['mine', true],
-  ['check', false],
-  ['diagnose', false],
-])('after a lost agent, the plan "%s" gets advice that its command takes', (name, takesFlag) => {
+  ['name: diagnose', true],
+  ['made_by: check', false],
+  ['made_by: diagnose', false],
+])('after a lost agent, a plan with "%s" gets advice that its command takes', (key, takesFlag) => {
   const last = { aborted: 'c was lost', excluded: [{ name: 'c', reason: 'dead' }] } as const
-  const yaml = `name: ${name}\n${planOf('type: execute')}`
+  const yaml = `${key}\n${planOf('type: execute')}`
   const summary = summaryOf(yaml, [gets(10)], { agents: ['a', 'b', 'c'], status: 'aborted', last })
   const why = whyOf({ status: 'aborted', reason: '', exit: 1, summary })
 

@@ -69,8 +69,8 @@ it("adds up the stages, and names the key that wins over a stage's own barrier",
 })
 
 it('offers --set only to commands that take it', async () => {
-  expect(await onHosts(3, { ...long, name: 'load' }, { isGenerated: true })).toContain('--set barrier.type=majority')
-  expect(await onHosts(3, { ...long, name: 'check' }, { isGenerated: true })).not.toContain('--set')
+  expect(await onHosts(3, { ...long, made_by: 'load' }, { isGenerated: true })).toContain('--set barrier.type=majority')
+  expect(await onHosts(3, { ...long, name: 'load', made_by: 'check' }, { isGenerated: true })).not.toContain('--set')
 })
 
 it.each([

@@ -198,13 +198,13 @@ describe('the results of all rounds', () => {
 
   it('are part of the last one, and are about the rounds that were compared', () => {
     const [first, , , last] = summary.stages
-    expect(first).toMatchObject({ steady: null, repeated: null, expectations: [] })
+    expect(first).toMatchObject({ steady: null, repeated: null })
     const [get] = last?.repeated?.ops ?? []
     expect(last?.steady).toEqual({ rounds: 4, window: 3, isSteady: true })
     expect(last?.repeated?.runs).toBe(3)
     expect(get).toMatchObject({ op: 'get', opsPerSecond: { median: 200, lowest: 196, highest: 204 } })
     // The slow round doesn't change the median.
-    expect(last?.expectations).toEqual([
+    expect(summary.answers[0]?.expectations).toEqual([
       { text: 'ops/s above 195', value: '200', isMet: true },
       { text: 'get p99 below 2 ms', value: '1 ms', isMet: true },
     ])
@@ -218,7 +218,6 @@ describe('the results of all rounds', () => {
     expect(table).toMatch(/✓ read: expected ops\/s above 195, got 200\n/)
     const report = reportOf(await readResults(dir), { madeBy: '0.0.0' })
     expect(report.stages.filter(({ name }) => name.startsWith('read-round-'))).toHaveLength(4)
-    expect(summary.answers.flatMap(({ expectations }) => expectations)).toHaveLength(2)
     expect(report.sweeps).toEqual([])
   })
 })

@@ -6,6 +6,7 @@ import { exitOf, summarySchema } from '../../../src/criteria/mod.ts'
 import { failuresOf } from '../../../src/results/figures/failures.ts'
 import { withFailureClasses } from '../../../src/results/folder/migrations/failures.ts'
 import type { OpStats } from '../../../src/work/results/result-schema.ts'
+import { messagesOf } from '../messages.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
 
@@ -33,7 +34,7 @@ it('failed operations make a stage degraded, with their share and the most frequ
   const [stage] = summary.stages
   expect(stage).toMatchObject({
     outcome: 'degraded',
-    notes: [`110 of 2,000 gets failed (5.5 %): ${MISSING}; ${FULL}`],
+    diagnostics: [{ text: `110 of 2,000 gets failed (5.5 %): ${MISSING}; ${FULL}` }],
     failures: [{ op: 'get', failed: 110, of: 2000, agents: ['alpha', 'beta'], reasons: [MISSING, FULL] }],
   })
   expect(renderTable(summary)).toContain('110 of 2,000 gets failed (5.5 %)')
@@ -46,7 +47,7 @@ it('failures on one agent of several are attributed to it', () => {
     beta: { seconds: 1, latenciesNs: latenciesNs(9999), failures: { [MISSING]: 2 } },
   }
   const [stage] = summaryOf(['alpha', 'beta'], read(works)).stages
-  expect(stage?.notes).toEqual([`2 of 20,000 gets failed (under 0.1 %), all on beta: ${MISSING}`])
+  expect(messagesOf(stage)).toEqual([`2 of 20,000 gets failed (under 0.1 %), all on beta: ${MISSING}`])
 })
 
 it('a stage that failed on all agents ends a completed run with exit code 1', () => {
@@ -67,7 +68,7 @@ it('stages after the loss of an agent say that it took no part', () => {
     { ...read(rest), excluded: [{ name: 'delta', reason: 'dead' }] },
     read(rest),
   )
-  expect(summary.stages.map(({ outcome, absent, notes }) => [outcome, absent, notes])).toEqual([
+  expect(summary.stages.map((one) => [one.outcome, one.absent, messagesOf(one)])).toEqual([
     ['complete', [], []],
     ['degraded', [], ['delta was lost', "Results don't include delta"]],
     ['degraded', ['delta'], ['delta took no part: lost or excluded in an earlier stage']],

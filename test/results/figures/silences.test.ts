@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/cli/mod.ts'
+import { messagesOf } from '../messages.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { madeUpRun, STARTED_AT, type StageSketch, type Work } from '../samples.ts'
 
@@ -19,7 +20,7 @@ function summaryOf(...stages: readonly Partial<StageSketch>[]): RunSummary {
   return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
-const notesOf = ({ stages }: RunSummary): string[][] => stages.map(({ notes }) => notes)
+const notesOf = ({ stages }: RunSummary): string[][] => stages.map(messagesOf)
 
 it("a silence that only the leader has seen is listed, and doesn't change the verdict", () => {
   const summary = summaryOf({ silences: [{ name: 'c', ...AWAY }] })
@@ -44,6 +45,6 @@ it.each([
   [{}, 'c was lost'],
 ] as const)('a loss with %j says "%s"', (known, sentence) => {
   const [stage] = summaryOf({ excluded: [{ name: 'c', reason: 'dead', ...known }] }).stages
-  expect(stage?.notes).toContain(sentence)
+  expect(messagesOf(stage)).toContain(sentence)
   expect(stage?.excluded).toEqual([{ name: 'c', reason: 'dead', ...known }])
 })

@@ -144,7 +144,8 @@ it.each([
   const summary = await readSummary(path.join(folder, name))
   expect(summary.verdict).toBe(verdict)
   expect(summary.answers.map(({ name, type, metrics }) => `${name} ${type} ${metrics[0]?.name}`)).toEqual(answers)
-  for (const { notes, diagnostics } of summary.stages) expect(diagnostics.length).toBeGreaterThanOrEqual(notes.length)
+  for (const { notes = [], diagnostics } of summary.stages)
+    expect(diagnostics.length).toBeGreaterThanOrEqual(notes.length)
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']

@@ -8,6 +8,7 @@ import type { StageReport } from '../../../src/barrier/mod.ts'
 import { runReport } from '../../../src/cli/commands/report.ts'
 import { readSummary, rebuildResults, writeWhole } from '../../../src/results/mod.ts'
 import { summaryOf } from '../../../src/results/verdict/run-summary.ts'
+import { messagesOf } from '../messages.ts'
 import { openResults, PlanRecord } from '../outlined.ts'
 import { madeUpRun, STARTED_AT } from '../samples.ts'
 
@@ -114,7 +115,7 @@ it('an agent that was late twice in a row is still late in a rebuilt folder', as
     await results.recordDecision({ ...decision, ...known }, { unilateral: false, waitedMs: 1 })
   }
   const summary = await results.finish({ status: 'completed', ending: null, unilateral: false })
-  expect(summary.stages[2]?.notes).toEqual(["Results don't include beta: too late for the barrier"])
+  expect(messagesOf(summary.stages[2])).toEqual(["Results don't include beta: too late for the barrier"])
   expect(await rebuildResults(results.dir)).toEqual(summary)
   await rm(out, { recursive: true })
 })
@@ -275,8 +276,8 @@ describe('a result folder', () => {
     ])
     expect(stages[0]?.startSpreadMs).toBeCloseTo(3, 3)
     expect(stages[0]?.agents.map(({ waitedMs }) => Math.round(waitedMs ?? -1))).toEqual([350, 250, 350])
-    expect(stages[1]?.notes.join('\n')).toMatch(/beta was lost\nResults don't include beta\ngamma failed: no luck/)
-    expect(stages[2]?.notes[0]).toMatch(/The run ended before this stage was released/)
+    expect(messagesOf(stages[1]).join('\n')).toMatch(/beta was lost\nResults don't include beta\ngamma failed: no luck/)
+    expect(messagesOf(stages[2])[0]).toMatch(/The run ended before this stage was released/)
   })
 
   it('is restored exactly if all derived files are missing', async () => {

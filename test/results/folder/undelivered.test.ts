@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
 import { renderTable, reportOf } from '../../../src/report/mod.ts'
 import { type PlanResults, readResults, readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { messagesOf } from '../messages.ts'
 import { openResults } from '../outlined.ts'
 import { madeUpRun, type RunSketch } from '../samples.ts'
 
@@ -49,7 +50,8 @@ async function recordWithout(sketch: RunSketch, names: readonly string[]): Promi
 async function stageOf(dir: string, at: number) {
   const stage = (await readSummary(dir)).stages[at]
   if (stage === undefined) throw new Error(`no stage ${at}`)
-  const { outcome, counted, partial, missing, notes, ops } = stage
+  const { outcome, counted, partial, missing, ops } = stage
+  const notes = messagesOf(stage)
   return { outcome, counted, partial, missing, notes, ops: ops.map(({ op, count }) => `${count} ${op}`) }
 }
 

@@ -10,6 +10,7 @@ import { intervalOf } from '../../../src/work/results/measuring.ts'
 import type { Quota } from '../../../src/work/results/so-far.ts'
 import type { Pause } from '../../../src/work/results/spans.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { messagesOf } from '../messages.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, STARTED_AT, type StageSketch, statsOf, type Work } from '../samples.ts'
@@ -366,7 +367,7 @@ it.each([
 
   const summary = results.summary({ ...END, status: 'running' })
   expect(summary).toMatchObject({ verdict, disturbances: [], stages: [{ seconds: 20, ops: [{ count: 390 }] }] })
-  expect(summary.stages[0]?.notes).toContain('The results have the work of b up to second 19')
+  expect(messagesOf(summary.stages[0])).toContain('The results have the work of b up to second 19')
   expect(summary.checks.filter(({ result }) => result === 'held')).toEqual([])
 })
 

@@ -33,6 +33,7 @@ import { summarize } from '../../../src/work/results/stats.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { Prng } from '../../sim/prng.ts'
 import { History } from '../histories.ts'
+import { messagesOf } from '../messages.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun } from '../samples.ts'
 
@@ -185,7 +186,7 @@ it.each([
   const { checks, stages } = summaryOf(planOf(`type: execute, expect: { ${limit} }`), [gets(1000, 10, rounded)])
   expect(checks.find(({ name }) => limit.startsWith(name))?.result).toBe(result)
   expect(stages[0]?.outcome).toBe('complete')
-  expect(stages[0]?.notes.join()).toContain('up to 6.3 % too high')
+  expect(messagesOf(stages[0]).join()).toContain('up to 6.3 % too high')
 })
 
 it('the last ledger of a failover test of hours fits too', () => {

@@ -8,6 +8,7 @@ import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import { FailureLog } from '../../../src/work/results/failing.ts'
 import { PAUSES_MAX } from '../../../src/work/results/spans.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { messagesOf } from '../messages.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf } from '../samples.ts'
 
@@ -217,7 +218,7 @@ it.each([1, 5, 8])(
     )
 
     expect(codesIn(run).filter((code) => code === 'PAUSED')).toHaveLength(Math.min(5, count + 1))
-    expect(run.stages[0]?.notes.join()).toContain('No put succeeded')
+    expect(messagesOf(run.stages[0]).join()).toContain('No put succeeded')
   },
 )
 

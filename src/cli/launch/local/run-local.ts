@@ -6,7 +6,6 @@ import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ownAbout } from '../../../agent/own-about.ts'
 import { someOf } from '../../../barrier/mod.ts'
-import { DIAGNOSIS } from '../../../criteria/mod.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import { localPeerNames, type Plan, severalAgents, withAgents } from '../../../plan/mod.ts'
@@ -54,7 +53,7 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const peers = localPeerSet(run, await readSecret(command.secretFile))
   // On a terminal, the announcement of a line says enough about one agent.
-  const isPlain = names.length === 1 && plan.outline.name === 'load' && canRedraw(process.stderr)
+  const isPlain = names.length === 1 && plan.outline.madeBy === 'load' && canRedraw(process.stderr)
   if (!command.json && !isPlain) say(describeStart(run, names))
   tellNotices(run, command.agents ?? names.length, ownAbout().memoryBytes)
   tellDevices(plan, names)
@@ -93,7 +92,7 @@ function describeStart({ command, plan }: Planned, peers: readonly string[]): st
         ({ isUneven, steps }) => !isUneven && !steps.some(({ setting }) => setting === 'agents' || setting === 'agent'),
       ),
   )
-  if (names.length < 2 || !isMultiplied || plan.outline.name === DIAGNOSIS) return `${start}.`
+  if (names.length < 2 || !isMultiplied || plan.outline.madeBy === 'diagnose') return `${start}.`
   // The plan's own agents may each have another load.
   if (plan.wanted.kind === 'names') return `${start}: ${someOf(names)}. Their loads add up.`
   const hasRoles = plan.outline.stages.some(({ iterations }) =>

@@ -32,6 +32,7 @@ export function planOfCheck(
 
   const plan = {
     name: 'check',
+    made_by: 'check',
     target: uris[0],
     ...(uris.length > 1 ? { multi_endpoint: { endpoints: uris } } : {}),
     barrier: { type: 'majority' },

@@ -1,6 +1,6 @@
 /** Finds the same load and the same operation in all runs. Pure. */
 
-import { LANES, type Load, metricOf, readingIn, withoutParts } from '../../../criteria/mod.ts'
+import { amountOf, LANES, type Load, metricOf, readingIn, withoutParts } from '../../../criteria/mod.ts'
 import { loadInBrief, partInWords } from '../../study/load-words.ts'
 import { keyOf } from '../../study/points.ts'
 import { speedOfSweep, steppedIn } from '../../study/sweeps.ts'
@@ -77,7 +77,7 @@ function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
     const name = [phase, ...values].join('-') + ending
     const isAsPlanned = own.every(({ load, inFlight }) => keyOf(load, varying) === keyOf(inFlight, varying))
     const isClear =
-      isAsPlanned && values.filter((value) => !/B(\/s)?$/.test(value)).length <= 1 && varying.every(isPlainAxis)
+      isAsPlanned && varying.filter((part) => lacksUnit(part, newest.load)).length <= 1 && varying.every(isPlainAxis)
     const shared = commonLoad(own.map(asInFlight))
     const lists = own.map(({ operations }) => [...operations.keys()])
 
@@ -102,6 +102,11 @@ function inOrderOfDepths(steps: readonly PlacedStep[], varying: readonly string[
   )
   const placed = steps.map((step) => ({ step, load: ofStages.get(keyOf(step.load)) ?? step.inFlight }))
   return inOrder(placed, varying)
+}
+
+function lacksUnit(part: string, load: Load): boolean {
+  const isSize = part === 'size' || part === 'block_size'
+  return part in load && !isSize && (amountOf(load[part])?.unit ?? 'count') === 'count'
 }
 
 /** Steps have these settings, so people know names such as "read-8". */

@@ -1,6 +1,7 @@
 /** Finds the same phase in all runs, also if it has another name in some. Pure. */
 
 import { type Load, loadFrom } from '../../../criteria/mod.ts'
+import { areTooFew } from '../../few-operations.ts'
 import { keyOf } from '../../study/points.ts'
 import { sweepsOf } from '../../study/sweeps.ts'
 import type { Sweep } from '../../study/types.ts'
@@ -51,7 +52,11 @@ export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
   return sweepsOf(
     steps
       .filter((step) => counted.has(step))
-      .map((step) => ({ ...step, phase: step.phase + step.suffix, metrics: step.measurements })),
+      .map((step) => ({
+        ...step,
+        phase: step.phase + step.suffix,
+        metrics: step.measurements.filter((one) => !areTooFew(one.name, [one])),
+      })),
     typicalOf,
   )
 }

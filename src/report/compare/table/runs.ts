@@ -9,6 +9,7 @@ import { type Logs, type MeasuredStep, measuredSteps } from './steps.ts'
 export interface MeasuredRun extends Pick<RunSummary, 'hash' | 'agents' | 'damaged'> {
   readonly about: ComparedRun
   readonly version: string
+  readonly madeBy: RunSummary['outline']['madeBy']
   readonly settings: Settings
   readonly steps: readonly MeasuredStep[]
   /** Iterations that weren't a plain success, except for steps that broke the limit of their curve. */
@@ -47,6 +48,7 @@ export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): Me
     agents,
     damaged,
     version: machines[0]?.version ?? '',
+    madeBy: summary.outline.madeBy,
     settings: settingsOf(summary, plan),
     steps: measuredSteps(summary, beside),
     troubled: stages.flatMap(({ name, sequence, outcome }) =>

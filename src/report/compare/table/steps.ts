@@ -19,8 +19,10 @@ import {
 } from '../../../criteria/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
 import {
+  byPart,
   type Counting,
   countingOf,
+  curveOf,
   interferenceIn,
   joinReadings,
   type PerfRow,
@@ -58,7 +60,9 @@ export interface OperationFacts {
 }
 
 /** A stage, one of its steps, or a named entry of its workload. */
-export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps' | 'isWhole' | 'isChosen'> {
+export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps' | 'isWhole'> {
+  /** It is the judged step of its curve, or the only one of its stage. */
+  readonly isJudgedStep: boolean
   /** False for the steps that only led to a peak or to the answer of a search. */
   readonly isCompared: boolean
   /** Tells it from an equal load of its phase in its run: " (2)", " (rounds)". Mostly empty. */
@@ -117,7 +121,10 @@ export function measuredSteps(
   const bySequence = new Map(totals.map((total) => [total.sequence, total]))
   const counts = new Map<string, number>()
 
-  return loadedPoints(summary).flatMap((point) => {
+  const points = loadedPoints(summary)
+  const judged = new Set(byPart(points).map((steps) => curveOf(steps).judged))
+
+  return points.flatMap((point) => {
     const rounds = isPreconditioning(point) ? ' (rounds)' : ''
     // A search may try one rate several times.
     const name = JSON.stringify([point.part, isFound(point) ? point.isChosen || point.sequences : point.steps, rounds])
@@ -132,7 +139,8 @@ export function measuredSteps(
       point.counted.flatMap((sequence) => bySequence.get(sequence) ?? []),
       interference,
     )
-    return steps.map((step) => (step.entry === null ? { ...step, machines: ofMachines.get(point.counted[0]) } : step))
+    const ofWhole = { isJudgedStep: judged.has(point), machines: ofMachines.get(point.counted[0]) }
+    return steps.map((step) => (step.entry === null ? { ...step, ...ofWhole } : step))
   })
 }
 
@@ -179,13 +187,13 @@ function stepsOfPoint(
     part,
     steps,
     isWhole,
-    isChosen,
+    isJudgedStep: false,
     phase,
     load,
     inFlight,
     isLoadKnown,
     jobsFrom,
-    isOfLine: summary.outline.name === 'load',
+    isOfLine: summary.outline.madeBy === 'load',
     hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
     interference: decidingSequences(point).flatMap((sequence) => interference.get(sequence) ?? [])[0] ?? null,
     rateChanges: causes.filter(({ code }) => rowOf(code)?.shown === 'with_figures').map(trendInWords),

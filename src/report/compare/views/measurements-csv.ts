@@ -1,9 +1,8 @@
 /** The table of measurements as CSV: a row for each run, stage, step and operation, with plain numbers. Pure. */
 
-import { LANES, METRICS, metricOf, type Unit } from '../../../criteria/mod.ts'
+import { amountOf, LANES, METRICS, metricOf, type Unit } from '../../../criteria/mod.ts'
 import { machineCsvColumns } from '../../machines/columns.ts'
 import { type CsvValue, csvOf } from '../../page/csv.ts'
-import { amountOf } from '../../study/varying.ts'
 import { RANGE_COLUMNS } from '../../timeline/rate-ranges.ts'
 import type { MeasuredRun } from '../table/runs.ts'
 import { differingSettings, type Settings } from '../table/settings.ts'
@@ -81,7 +80,7 @@ function placeColumns({ groups, steps }: Study): CsvColumn[] {
     ['measured', ({ step }) => Number(step.main.length > 0)],
     ['size_bytes', ({ step, op }) => step.operations.get(op ?? '')?.sizeBytes],
     ['concurrency', ({ step }) => step.concurrency],
-    ['agents', ({ run, step }) => amountOf(step.load.agents) ?? run.about.agents],
+    ['agents', ({ run, step }) => amountOf(step.load.agents)?.value ?? run.about.agents],
     ['errors', ({ step, op }) => step.operations.get(op ?? '')?.errors],
   ]
 }
@@ -92,8 +91,11 @@ function loadColumns(rows: readonly CsvRow[]): CsvColumn[] {
   const usual = ['op', 'size', 'block_size', ...LANES, 'io_rate', 'agents']
   const others = [...parts].filter((part) => !usual.includes(part)).sort()
 
-  const cellOf = (part: string, { load }: MeasuredStep): CsvValue | undefined =>
-    load[part]?.endsWith('/s') ? load[part] : (amountOf(load[part]) ?? load[part])
+  const cellOf = (part: string, { load }: MeasuredStep): CsvValue | undefined => {
+    const amount = amountOf(load[part])
+    // A rate in bytes keeps its unit, or it would look like one in operations.
+    return amount === null || amount.unit === 'bytes/s' ? load[part] : amount.value
+  }
   return [
     ...[...usual, ...others].map((part): CsvColumn => [`load.${part}`, ({ step }) => cellOf(part, step)]),
     ['line', ({ run }) => run.about.line],

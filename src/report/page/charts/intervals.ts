@@ -9,6 +9,7 @@ export type Measure = Exclude<keyof AgentSeries, 'name'>
 
 /** What a load did in a period. A latency is null if it is unknown, or if no operation succeeded. */
 export interface PeriodFigures {
+  readonly ops: number
   readonly opsPerSecond: number
   readonly mibPerSecond: number
   readonly errors: number
@@ -86,6 +87,7 @@ export function figuresIn(stage: StageSeries, line: LoadSeries, { from, to }: Pe
   const { work } = sum
   const us = (ns = 0): number | null => (ns === 0 || !isTimed(work) ? null : ns / 1000)
   return {
+    ops: work.ops,
     opsPerSecond: work.ops / seconds,
     mibPerSecond: work.bytes / 2 ** 20 / seconds,
     errors: work.errors,

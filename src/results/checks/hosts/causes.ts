@@ -1,6 +1,6 @@
 /** Turns the judge's suspects into the causes of the iterations in which they showed. They change no verdict. Pure. */
 
-import { type Cause, causeOf, DIAGNOSIS, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
+import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import { isEvidentIn, lagIn, middleOf, type Suspect } from './compare.ts'
 import { FAILED_SHARE_MIN, type Failing, failedShare } from './failing.ts'
 import type { FullLink } from './full-links.ts'
@@ -13,7 +13,7 @@ import type { JudgedHost } from './slow-hosts.ts'
 /** Finds the slow or failing hosts and endpoints of a run, and its full links. Returns their causes by the sequence of their iteration. */
 export function hostCausesIn(run: Pick<RunSummary, 'outline' | 'stages'>): Map<number, Cause[]> {
   // The iterations of a diagnosis must not name anybody whom its answer doesn't.
-  const isNamed = (one: Suspect): boolean => (run.outline.name === DIAGNOSIS ? one.isConfirmed : one.isEvident)
+  const isNamed = (one: Suspect): boolean => (run.outline.madeBy === 'diagnose' ? one.isConfirmed : one.isEvident)
   const causes = new Map<number, Cause[]>()
 
   for (const iterations of loadsIn(run).values()) {

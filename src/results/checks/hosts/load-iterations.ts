@@ -1,7 +1,6 @@
 /** What the judge of hosts and endpoints reads: the figures of each host in each iteration of a load. Pure. */
 
 import {
-  DIAGNOSIS,
   FINDINGS,
   type Figures,
   type IterationOutline,
@@ -76,7 +75,7 @@ export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stage
 
   for (const planned of outline.stages) {
     const ranOfStage = planned.iterations.filter(({ sequence }) => ran.has(sequence))
-    const diagnosed = outline.name === DIAGNOSIS ? LOADS.find((load) => planned.name.startsWith(load)) : undefined
+    const diagnosed = outline.madeBy === 'diagnose' ? LOADS.find((load) => planned.name.startsWith(load)) : undefined
 
     for (const outlined of ranOfStage) {
       const stage = ran.get(outlined.sequence) as StageSummary

@@ -35,7 +35,9 @@ export function withFirstVerdict(stored: RunSummary): RunSummary {
   const answers = today.answers.map((answer) => ({
     ...answer,
     verdict: verdictOf(checks.filter(({ stage }) => stage === answer.name)),
-    expectations: stored.stages.flatMap((one) => (answer.sequences.includes(one.sequence) ? one.expectations : [])),
+    expectations: stored.stages.flatMap((one) =>
+      answer.sequences.includes(one.sequence) ? (one.expectations ?? []) : [],
+    ),
   }))
   return { ...today, checks, answers, verdict: verdictOf(checks, stored.status), isJudgedLater: true }
 }
@@ -107,7 +109,7 @@ function withStoredLimits({ checks, outline, stages }: RunSummary): Check[] {
 
 /** Turns the stored outcomes of a stage's limits into causes. An entry's text only finds the name of its check. */
 function recordedCauses({ expect }: StageOutline, results: readonly StageSummary[]): Cause[] {
-  const entries = results.flatMap((iteration) => iteration.expectations)
+  const entries = results.flatMap((iteration) => iteration.expectations ?? [])
 
   return entries.map(({ text, value, isMet }, at): Cause => {
     const known = expect.find((one) => describeLimit(valuesOfLimit(one)) === text) ?? expect[at]

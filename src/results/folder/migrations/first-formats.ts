@@ -72,7 +72,7 @@ function upgradedStage(stage: StageSummary): StageSummary {
     ...[...limits].map((text) => causeOf('OTHER_LIMIT', { text }, { agents: who(text) })),
   ].map((cause) => diagnosticOf(cause, stage))
   // `outcome` already says whether the other notes degraded the stage.
-  const diagnostics = stage.notes.map(
+  const diagnostics = (stage.notes ?? []).map(
     (text) => ofAgents.find((one) => one.text === text) ?? diagnosticOf(causeOf('OTHER_NOTE', { text }), stage),
   )
   return { ...stage, diagnostics, metrics: readingsOf(stage, together(stage.ops)) }

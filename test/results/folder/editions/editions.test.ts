@@ -20,6 +20,7 @@ import {
 import { decodeReport, encodeReport } from '../../../../src/results/reports/stage-report.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 import { finalOf, runOf, toldOf, workIn } from '../../made-up-editions.ts'
+import { messagesOf } from '../../messages.ts'
 
 const WAIT = { timeout: 60_000, interval: 20 }
 const HOW = { unilateral: false, waitedMs: 0 }
@@ -116,7 +117,7 @@ it.each([
   expect(perf.filter(({ agent, stage }) => agent === 'b' && stage === 'one')).toHaveLength(seconds)
   expect(latencies.filter(({ agent, sequence }) => agent === 'b' && sequence === 1)).toHaveLength(1)
   rmSync(path.join(results.dir, 'summary.json'))
-  expect((await rebuildResults(results.dir)).stages[0]?.notes).toEqual(summary.stages[0]?.notes)
+  expect(messagesOf((await rebuildResults(results.dir)).stages[0])).toEqual(messagesOf(summary.stages[0]))
 })
 
 it('an edition that no decision carried adds its wrong data, and no work', async () => {
