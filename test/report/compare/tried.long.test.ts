@@ -117,7 +117,7 @@ it('in a loop under one label, only the rows of a doubtful run are marked', () =
 })
 
 it('warns if two profiles used different amounts of data', () => {
-  const summary = summaryOf(PLAN, [gets(4), gets(100)])
+  const summary = summaryOf(`${PLAN}made_by: profile`, [gets(4), gets(100)])
   const planFor = (gib: number, timeMs = 120_000): string =>
     planOfProfile({ target: 'direct:///mnt/x/', bytes: gib * 2 ** 30, files: null, timeMs, only: null }).text
   const warnings = (other: string): string =>
