@@ -49,7 +49,7 @@ import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
 import { watchLosses } from './editions/lost-members.ts'
 import { firstWitnesses } from './editions/witnesses.ts'
 import type { BeforeReady, Observer } from './observer.ts'
-import { OwnKills } from './own-kills.ts'
+import { OwnFaults } from './own-faults.ts'
 import { OwnStages } from './own-stages.ts'
 
 /** An agent whose lock files stay waits this long for a client to ask, ms. */
@@ -198,7 +198,7 @@ class PlanWork {
   /** Resolves when the engine begins to remove its lock files. */
   readonly #releasing = Promise.withResolvers<void>()
   readonly #runtime: AgentRuntime
-  readonly #kills: OwnKills
+  readonly #kills: OwnFaults
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
   readonly #opened: Promise<unknown>
   /** Resolves to whether this process was admitted again. Null unless it asks for that. */
@@ -225,7 +225,7 @@ class PlanWork {
     this.exchange = exchange
     if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)
     observers.editions(runtime.start.plan, exchange.editions)
-    this.#kills = new OwnKills(kills, runtime, mesh, observers.log)
+    this.#kills = new OwnFaults(kills, runtime, mesh, observers.log)
     this.stages = new OwnStages({
       mesh,
       observers,

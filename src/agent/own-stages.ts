@@ -24,7 +24,7 @@ import { continuedReport } from './make-up.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
-import type { OwnKills } from './own-kills.ts'
+import type { OwnFaults } from './own-faults.ts'
 import { passBarrier } from './passing.ts'
 import { ProgressReports } from './progress-reports.ts'
 import { runFrom } from './stage-run.ts'
@@ -36,7 +36,7 @@ export interface OwnStagesOptions {
   readonly runtime: AgentRuntime
   readonly exchange: EditionExchange
   readonly observers: Required<Observer>
-  readonly kills: OwnKills
+  readonly kills: OwnFaults
   readonly beforeReady: BeforeReady | undefined
   readonly recorder: Pick<Recorder<Journal>, 'hold' | 'written' | 'write' | 'results'>
 }

@@ -39,7 +39,6 @@ import {
   onReject,
   tickElection,
 } from './leadership/election.ts'
-import { onEvidence } from './leadership/ended.ts'
 import { firstInLine, loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
 import { noteUnanswered } from './leadership/hearsay.ts'
 import {
@@ -51,6 +50,7 @@ import {
   onAnswer,
   onPeerDown,
   onPeerUp,
+  onProof,
   onQuery,
   onUnreachable,
   tellPause,
@@ -213,7 +213,7 @@ function take(step: Step, input: Input): void {
       if (step.state.peers.get(input.peer)?.connected === false) stopAwaiting(step, input.peer)
       return
     case 'evidence':
-      onEvidence(step, input, input.evidence)
+      onProof(step, input)
       return dropHopelessLeader(step)
     case 'receiving':
       withPeer(step, input.peer, (known) => noteSignOfLife(step, known))

@@ -11,6 +11,9 @@ export const STOPPED_ALONE = 'no majority agreed on the abort, so the agents in 
 const MAY_HAVE_FINISHED =
   '. If only this machine was cut off, they may have finished it: look into their own result folders'
 
+/** A shorter silence is only the time between two heartbeats. */
+const REFUSING_MS_MIN = 3000
+
 const STOPS = {
   ctrl_c: 'cancelled (Ctrl-C)',
   signal: 'cancelled by a signal',
@@ -117,8 +120,10 @@ export function describeUnheard({ unheard }: Pick<EndingOf<'too_few'>, 'unheard'
 }
 
 /** Says how a member was lost, such as "its process ended" or "no answer for 60 s". Empty if nothing is known. */
-export function describeLoss({ hasEnded, silentMs, path }: Loss): string {
+export function describeLoss({ hasEnded, silentMs, isRefusing, path }: Loss): string {
   if (hasEnded) return 'its process ended'
+  if (isRefusing)
+    return `its host refuses connections${(silentMs ?? 0) < REFUSING_MS_MIN ? '' : `; no answer for ${showMs(silentMs ?? 0)}`}`
   if (path !== undefined) return `${describePath(path, silentMs)}${describeTrial(path)}`
   return silentMs === undefined ? '' : `no answer for ${showMs(silentMs)}`
 }

@@ -275,9 +275,7 @@ export interface CoreStatus {
 
 /** What a driver has learned about the end of another process. */
 export type Evidence =
-  /** A dial has found that nothing listens there. */
-  | { readonly kind: 'refusal' }
-  /** Its launcher has seen that it no longer runs, or a successor listens at its address and port. `msAgo`: it had ended by then. */
+  /** Its launcher or host has seen it end, or a successor listens at its address and port. `msAgo`: it had ended by then. */
   | { readonly kind: 'gone'; readonly msAgo?: number | undefined }
   /** This process has taken over its result folder, and with that its last editions. */
   | { readonly kind: 'folder' }

@@ -152,7 +152,7 @@ export const limits = {
   lingerMs: 50,
   /** A peer whose majority has ended gives up after this time without a leader, in which a newer list of members may still arrive. */
   hopelessMs: 1000,
-  /** Without a majority, refused connections prove an end after this time. A firewall that is being reloaded refuses too. */
+  /** Nobody waits longer for a process whose host refuses connections. A firewall that is being reloaded refuses too. */
   refusedMs: 20_000,
   /** Meanwhile the peer tries again at this interval. After a longer gap between two refusals, the time begins anew. */
   refusalAgainMs: 1000,

@@ -57,7 +57,7 @@ export interface PeerState {
   largePackets: 'passed' | 'lost' | null
   /** A message has come from it. In a large run, peers know of each other long before that. */
   hasSpoken: boolean
-  /** `silent`: it didn't answer. `dead`: its process is gone. `left`: it announced that it was leaving the run. */
+  /** `silent`: it didn't answer. `dead`: its process is gone, or its host refuses connections. `left`: it announced that it was leaving the run. */
   verdict: 'alive' | 'silent' | 'dead' | 'left'
   query: Query | null
   /** The plan it last said it takes part in; null when idle. */
@@ -463,11 +463,9 @@ export interface CoreState {
   peers: Map<PeerId, PeerState>
   /** How many of them are connected. */
   connectedCount: number
-  /** The processes that are known to have ended (leadership/ended.ts). */
-  readonly ended: Map<string, EndProof>
-  /** The processes that a minority needn't wait for, and when it learned that (leadership/proof.ts). */
-  readonly proofs: Map<string, number>
-  /** The processes whose host refuses connections, while that isn't proof yet: the first and the latest refusal. */
+  /** The processes that are known to have ended, and when this peer learned that (leadership/ended.ts). */
+  readonly ended: Map<string, { readonly proof: EndProof; readonly at: number }>
+  /** The processes whose host refuses connections: the first and the latest refusal (leadership/refusals.ts). */
   readonly refusals: Map<string, { readonly since: number; readonly lastAt: number }>
   /** Peers with an open query. */
   asked: Set<PeerId>
@@ -547,7 +545,6 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     peers: new Map(),
     connectedCount: 0,
     ended: new Map(),
-    proofs: new Map(),
     refusals: new Map(),
     asked: new Set(),
     promised: NO_BALLOT,

@@ -281,10 +281,11 @@ export const firstFields = {
         isBackInTime: z.boolean().optional(),
         hasEnded: z.boolean().optional(),
         silentMs: number.optional(),
+        isRefusing: z.boolean().optional(),
       }),
     )
     .describe(
-      'agents excluded at the end of this iteration, with the reason `dead`, `failed`, `straggler` or `left`. For a restarted agent, `isBackInTime` says whether it returned within `rejoin`. A `dead` agent has `hasEnded` if its process ended, or `silentMs` if it only gave no answer for that long',
+      'agents excluded at the end of this iteration, with the reason `dead`, `failed`, `straggler` or `left`. For a restarted agent, `isBackInTime` says whether it returned within `rejoin`. A `dead` agent has `hasEnded` if its process ended, or `silentMs` if it only gave no answer for that long, with `isRefusing` if its host refused connections',
     ),
   madeUp: names.optional().describe('excluded agents whose prepare or cleanup work the other agents finished'),
   returned: names.optional().describe('lost agents that rejoined during the iteration'),

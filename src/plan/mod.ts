@@ -5,7 +5,7 @@ export { announcePlan, describedOutline, describePlan, renderPlanDescription, te
 export { formerObjectsOf } from './former-sizes.ts'
 export { planInFolder } from './in-folder.ts'
 export { planSchema } from './keys/schema.ts'
-export { isDueAt, type Kill, readKill } from './kills.ts'
+export { isDueAt, type Kill, readFault } from './agent-faults.ts'
 export { isNamedLikeTrace } from './kinds/mod.ts'
 export { PlanError } from './language/errors.ts'
 export { expandRanges, wordsOfList } from './language/ranges.ts'

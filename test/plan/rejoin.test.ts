@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkKills } from '../../src/cli/session/kill-flags.ts'
+import { checkFaults } from '../../src/cli/session/fault-flags.ts'
 import { describePlan, parsePlan } from '../../src/plan/mod.ts'
 
 const planOf = (top: string, ...barriers: string[]) =>
@@ -32,6 +32,6 @@ test.each([
   ['{ type: majority, rejoin: 2s }', '{}', 'not shorter than rejoin'],
   ['{ type: majority, rejoin: 3s }', '{}', null],
 ])('--back-after 2s says what happens with the barriers %s and %s', (first, second, words) => {
-  const notice = checkKills({ kill: ['leader@1'], backAfter: 2000 }, planOf('', first, second), ['a', 'b', 'c'])
+  const notice = checkFaults({ kill: ['leader@1'], backAfter: 2000 }, planOf('', first, second), ['a', 'b', 'c'])
   expect(notice).toEqual(words === null ? null : expect.stringContaining(words))
 })

@@ -41,7 +41,7 @@ export class Cluster {
     this.#options = options
     this.#prng = options.prng
     this.network = new Network(options.prng.fork(), () => this.now)
-    this.#links = new Links(this, options.prng, options.meetMs ?? 50)
+    this.#links = new Links(this, options.prng, options)
     this.#stages = new Stages(this, options)
     this.#bandwidth = options.charsPerMs === undefined ? null : new Bandwidth(options.charsPerMs, options.messageMs)
   }

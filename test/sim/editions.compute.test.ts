@@ -234,7 +234,6 @@ it('a member that was ready keeps its last edition if the leader dies after it',
 
 const GONE = { kind: 'gone' } as const
 const FOLDER = { kind: 'folder' } as const
-const REFUSAL = { kind: 'refusal' } as const
 const exited = (msAgo: number) => ({ kind: 'gone', msAgo }) as const
 
 function tell({ world, z }: Story, proc: Proc, ...all: readonly Evidence[]): void {
@@ -245,7 +244,6 @@ it.each([
   ['the leader learns of the restart', { leader: [GONE] }, true],
   ['a follower learns of it', { follower: [GONE] }, true],
   ['the successor only knows of the restart', { successor: [GONE] }, true],
-  ['its host refuses connections after a reboot', { leader: [REFUSAL, GONE, REFUSAL] }, true],
   ['it exited 3 s after it fell silent', { leader: [exited(5000)] }, true],
   ['only a follower knows that it exited after 3 s', { follower: [exited(5000)] }, true],
   ['it exited as it fell silent', { leader: [exited(8000)] }, undefined],
@@ -274,7 +272,7 @@ it('the next leader also knows that a process has worked on', () => {
   expect(story.decision().excluded.find(({ peer }) => peer === story.z.member.peer)?.isSilent).toBe(true)
 })
 
-it('an exit code that arrives late does not undo a refusal that came in time', () => {
+it('an exit code that arrives late does not undo a proof that came in time', () => {
   const story = new Story({ stageMs: 30_000 })
   story.wait(2500)
   story.kill(story.z)
@@ -306,7 +304,7 @@ it.each([
   [500, 'w', undefined],
   [8000, 'first', true],
   [8000, 'w', true],
-] as const)('a refusal only rules out unseen work if it comes soon: after %i ms, to %s', (ms, who, isSilent) => {
+] as const)('a proof only rules out unseen work if it comes soon: after %i ms, to %s', (ms, who, isSilent) => {
   const story = new Story({ stageMs: 30_000 })
   const { cluster } = story.world
   story.wait(2500)
@@ -314,12 +312,12 @@ it.each([
 
   for (const waitMs of [ms, 5000]) {
     story.wait(waitMs)
-    tell(story, story[who], REFUSAL)
+    tell(story, story[who], GONE)
   }
   expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([isSilent])
 })
 
-it('a message that has waited in a dead connection does not make a later refusal count', () => {
+it('a message that has waited in a dead connection does not make a later proof count', () => {
   const story = new Story({ stageMs: 30_000 })
   const { cluster } = story.world
   const { member } = story.z
@@ -329,7 +327,7 @@ it('a message that has waited in a dead connection does not make a later refusal
 
   // Like any message, this counts as a sign of life.
   cluster.feed(story.w, { type: 'peer_up', member })
-  tell(story, story.w, REFUSAL)
+  tell(story, story.w, GONE)
   expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([true])
 })
 

@@ -14,12 +14,12 @@ export const rareWithEnds = [
   'trouble reject',
 ] as const
 
-/** Longer than refusals need to become proof, so that a wait in vain shows. */
+/** Longer than the wait through refusals, so that a wait in vain shows. */
 const TIMEOUT_MS = 50_000
 
-/** Returns the number of hosts: mostly two. */
+/** Returns the number of hosts: often two. */
 export function fewMembers(seed: number): number {
-  return new Prng(seed + 37).pick([1, 2, 2, 2, 2, 3, 4])
+  return new Prng(seed + 37).pick([1, 2, 2, 2, 3, 4, 5])
 }
 
 /** Uses its own random numbers, so that the rest of the history stays the same. */
@@ -34,13 +34,12 @@ export function withEnds(scenario: Scenario): Scenario {
     return { ...one, spec: { ...one.spec, stages } }
   })
 
-  // A majority takes a refusal for an end, so only two hosts get a firewall.
   const { length } = scenario.hosts
   const troubles = Array.from(
     { length: Math.ceil(length / 2) + prng.int(0, 1) },
     (): PlannedTrouble => ({
       at: prng.between(2000, 7000),
-      trouble: prng.pick(length === 2 ? ['crash', 'power', 'leave', 'reject', 'reject'] : ['crash', 'power', 'leave']),
+      trouble: prng.pick(['crash', 'power', 'leave', 'reject', 'reject'] as const),
       victim: prng.pick(['leader', 'anyone'] as const),
       lastsMs: prng.between(1000, 11_000),
     }),
@@ -49,6 +48,7 @@ export function withEnds(scenario: Scenario): Scenario {
   return {
     ...scenario,
     submits,
+    areHostsApart: true,
     healAt: Math.max(scenario.healAt, ...troubles.map(({ at }) => at + 1)),
     longMs: prng.pick([3000, 9000]),
     troubles: [...scenario.troubles.filter(isKept), ...troubles],

@@ -92,6 +92,7 @@ class Performance {
       clockOffsetMs: scenario.clockOffsetMs,
       clockDrift: scenario.clockDrift,
       copyMessages: scenario.copyMessages,
+      areHostsApart: scenario.areHostsApart === true,
       armMs: ({ host }) => scenario.armMs.get(host) ?? 0,
       stage: (proc, plan, sequence) => {
         const stage = this.#checker.books.plans.get(plan.uid)?.stages[sequence - 1]

@@ -26,7 +26,7 @@ class Story extends Rehearsal {
 
   constructor({ policy, count = 2, victim = 'follower', isWaiting = true }: Setting) {
     let worker = ''
-    super({ count, stageMs: (host) => (isWaiting && host !== worker ? 1000 : HOUR) })
+    super({ count, areHostsApart: true, stageMs: (host) => (isWaiting && host !== worker ? 1000 : HOUR) })
     this.keepEditions({ everyMs: 1000, hostsOf: () => this.cluster.hosts, stopMs: () => 20 })
     this.cluster.watchers.unshift({
       booted: () => undefined,
@@ -135,7 +135,7 @@ describe.each(POLICIES)('under %s', (policy) => {
 
 it('a member that goes on alone has the newest edition of the lost one, and knows that it ended with it', () => {
   const story = new Story({ policy: 'best_effort' })
-  story.kill(story.victim, 'kill')
+  story.kill(story.victim, 'kill', 100)
   story.untilEnd()
 
   const { peer } = story.victim.member
@@ -144,6 +144,15 @@ it('a member that goes on alone has the newest edition of the lost one, and know
   expect(decision).toHaveProperty('excluded', [
     { peer, name: peer, reason: 'dead', hasEnded: true, heardForMs: expect.any(Number) },
   ])
+})
+
+it('a member that goes on alone after refusals does not say that the other one has ended', () => {
+  const story = new Story({ policy: 'best_effort' })
+  story.kill(story.victim, 'kill')
+  story.untilEnd()
+
+  const { peer } = story.victim.member
+  expect(story.last('decided')?.decision).toHaveProperty('excluded', [{ peer, name: peer, reason: 'unreachable' }])
 })
 
 it('says that connections are refused, and how long that may go on', () => {

@@ -166,7 +166,7 @@ describe.each(['all_or_nothing', 'majority', 'best_effort'] as const)('one of tw
   })
 
   it.each(['kill', 'power'] as const)('only ends its load if the plan is known to be doomed: %s', (ending) => {
-    const story = new Story({ policy, count: 2 })
+    const story = new Story({ areHostsApart: true, policy, count: 2 })
     story.cluster.crash(story.on('b'), ending)
     story.wait(19_000)
     expect(story.endings()).toEqual({})

@@ -3,19 +3,22 @@
 import type { PeerId } from '../../src/barrier/mod.ts'
 import type { Cluster } from './cluster.ts'
 import type { Prng } from './prng.ts'
-import type { Proc } from './proc.ts'
+import type { ClusterOptions, Proc } from './proc.ts'
 
 export class Links {
   readonly #world: Cluster
   readonly #prng: Prng
   /** Two peers that can reach each other are connected after this long, ms. */
   readonly #meetMs: number
+  /** A probe finds an ended process in the process table. Otherwise it only gets a refusal. */
+  readonly #seesProcesses: boolean
   #reconnecting = false
 
-  constructor(world: Cluster, prng: Prng, meetMs: number) {
+  constructor(world: Cluster, prng: Prng, { meetMs = 50, areHostsApart = false }: ClusterOptions) {
     this.#world = world
     this.#prng = prng
     this.#meetMs = meetMs
+    this.#seesProcesses = !areHostsApart
   }
 
   connect(a: Proc, b: Proc): void {
@@ -76,8 +79,9 @@ export class Links {
     if (!isRejected && !this.#world.network.connects(proc.host, wanted.host)) return
     const roundTrip = this.#world.network.delay() + this.#world.network.delay()
     this.#world.after(roundTrip, () => {
+      const isProven = !isRejected && this.#seesProcesses
       if (isRejected || (wanted.state === 'gone' && wanted.ending !== 'power'))
-        this.#world.arrive(proc, { type: 'unreachable', peer })
+        this.#world.arrive(proc, { type: 'unreachable', peer, isProven })
       else if (wanted.state === 'up') this.connect(proc, wanted)
     })
   }

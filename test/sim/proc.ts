@@ -58,6 +58,8 @@ export interface ClusterOptions {
   readonly copyMessages: boolean
   /** Two peers that can reach each other are connected within this time, ms. Default: 50. */
   readonly meetMs?: number
+  /** No peer sees the processes of the others, so a refused connection is all that shows a crash. Default: false. */
+  readonly areHostsApart?: boolean
   /** How late a peer's timer fires because it gets little processor time, ms. Default: less than 1. */
   readonly lateMs?: (proc: Proc) => number
   /** How much a host can send, and receive, per millisecond. Default: no limit. */

@@ -34,6 +34,8 @@ export interface RehearsalOptions {
   readonly messageMs?: number
   /** The test uses `cluster.narrows`, so members that are in contact may still be lost. */
   readonly hasFaultyPaths?: boolean
+  /** See ClusterOptions. */
+  readonly areHostsApart?: boolean
   readonly armMs?: (host: string) => number
   /** See StageRun. */
   readonly loadArmMs?: (host: string) => number
@@ -64,6 +66,7 @@ export class Rehearsal {
       clockOffsetMs: 1000,
       clockDrift: 0,
       copyMessages: false,
+      areHostsApart: options.areHostsApart === true,
       ...(charsPerMs === undefined ? {} : { charsPerMs, messageMs: options.messageMs }),
       ...(armMs === undefined ? {} : { armMs: ({ host }) => armMs(host) }),
     })

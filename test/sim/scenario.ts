@@ -96,6 +96,8 @@ export interface Scenario {
   readonly loadArmMs?: ReadonlyMap<string, number>
   /** A launcher tells all processes of each crash after this time, ms. Default: there is none. */
   readonly launcherMs?: number | undefined
+  /** See ClusterOptions. */
+  readonly areHostsApart?: boolean
   readonly failShare: number
   readonly stragglerShare: number
   /** Restarted peers keep their peer ID and only change their incarnation. */

@@ -20,6 +20,7 @@ export const SETS: readonly Row[] = [
   { traits: ['editions', 'restarts'], gate: 100, night: 2000 },
   { traits: ['editions', 'silences'], gate: 100, night: 2000 },
   { traits: ['editions', 'ends'], gate: 100, night: 1000 },
+  { traits: ['editions', 'silences', 'ends'], gate: 50, night: 1000 },
   { traits: ['large'], gate: 0, night: 800 },
   { traits: ['large', 'paths'], gate: 0, night: 100 },
   { traits: ['large', 'editions', 'restarts'], gate: 50, night: 500 },

@@ -217,8 +217,13 @@ function withBlame(view: PlanView, { excluded }: Extract<Decision, { kind: 'abor
   }
 }
 
-function lossIn({ hasEnded, silentMs, path }: Loss): Loss {
-  return { ...(hasEnded && { hasEnded }), ...(silentMs !== undefined && { silentMs }), ...(path && { path }) }
+function lossIn({ hasEnded, silentMs, isRefusing, path }: Loss): Loss {
+  return {
+    ...(hasEnded && { hasEnded }),
+    ...(silentMs !== undefined && { silentMs }),
+    ...(isRefusing && { isRefusing }),
+    ...(path && { path }),
+  }
 }
 
 /**

@@ -209,7 +209,7 @@ export function returningWakeAt({ state: { returning } }: Step): number | null {
  */
 export function onReturn(step: Step, member: Member, { plan: ref, sequence, isArmed, ended }: ReturnNote): void {
   const { state } = step
-  noteEnded(state, ended ?? [], 'in_time')
+  noteEnded(step, ended ?? [], 'in_time')
   const plan = samePlan(openPlan(state)?.ref ?? null, ref) ? state.plan : null
   const decision = decisionsFor(state, member.peer, ref)[sequence]
   if (decision === undefined) {

@@ -1,34 +1,45 @@
 /**
- * Only proof makes a process dead. A silent one may have lost nothing but the mesh, and still use the storage.
+ * Only proof makes a process dead. One that is silent or refuses connections may have lost nothing but the mesh, and still use the storage.
  *
- * The core sees a farewell and a refused connection itself. The driver adds what it learns in other ways, such as from a launcher. That
- * changes no member and no vote: it says whether a lost member may work on, and whether a minority must wait for it (proof.ts).
+ * The core sees a farewell and a restart itself. The driver adds what it learns in other ways, such as from a launcher or the process
+ * table. Proof changes no member and no vote: it says whether a lost member may work on, and whether anybody must wait for it.
  */
 
 import type { Evidence } from '../interface.ts'
+import { limits } from '../limits.ts'
 import { heartbeatSpec } from '../membership.ts'
 import { memberOf } from '../protocol/members.ts'
 import type { Member, ProcessId } from '../protocol/plans.ts'
 import type { CoreState, EndProof } from '../state.ts'
 import type { Step } from '../step.ts'
-import { forgetOldest, hasLeft, keyOf, noteProof, noteRefusal } from './proof.ts'
 
 /** Time for the news of an end to arrive. A process that has been silent for longer than this and one heartbeat may have worked on. */
 const NEWS_MS = 1000
 
-/** Tells whether this peer has any proof that the process has ended. Silence isn't a proof. */
+/** Returns the key of a process in the maps of the state. */
+export const keyOf = ({ peer, incarnation }: ProcessId): string => `${peer} ${incarnation}`
+
+/** Tells whether this peer has any proof that the process has ended. */
 export function hasEnded(state: CoreState, id: ProcessId): boolean {
-  return state.ended.has(keyOf(id)) || hasEndedInTime(state, id)
+  return (state.ended.size > 0 && state.ended.has(keyOf(id))) || hasLeft(state, id)
 }
 
 /** Tells whether it is proved that the process ended without working on after its newest edition (its last partial results). */
 export function hasEndedInTime(state: CoreState, id: ProcessId): boolean {
-  return state.ended.get(keyOf(id)) === 'in_time' || hasLeft(state, id)
+  return state.ended.get(keyOf(id))?.proof === 'in_time' || hasLeft(state, id)
 }
 
-/** Forgets all evidence about the end of a process, because a message from it refutes any proof. */
-export function noteAlive({ ended }: CoreState, id: ProcessId): void {
-  if (ended.size > 0) ended.delete(keyOf(id))
+/** Tells whether the process has announced that it leaves the run. */
+export function hasLeft({ peers }: CoreState, id: ProcessId): boolean {
+  // Another incarnation proves nothing by itself: it may be an earlier one, if this peer hasn't met the member yet.
+  const known = peers.get(id.peer)
+  return known?.member.incarnation === id.incarnation && known.verdict === 'left'
+}
+
+/** Forgets the proof of the end of a process that was heard. A fresh proof stays, because it may have overtaken the last messages. */
+export function refuteEnd({ state, now }: Step, id: ProcessId): void {
+  const known = state.ended.size === 0 ? undefined : state.ended.get(keyOf(id))
+  if (known !== undefined && now - known.at >= NEWS_MS) state.ended.delete(keyOf(id))
 }
 
 /**
@@ -36,12 +47,9 @@ export function noteAlive({ ended }: CoreState, id: ProcessId): void {
  * that looks the same as a power cut. Only its result folder has that work.
  */
 export function onEvidence(step: Step, id: ProcessId, evidence: Evidence): void {
-  if (evidence.kind === 'refusal') noteRefusal(step, id)
-  else noteProof(step, id)
-
   const endedBy = step.now - (evidence.kind === 'gone' ? (evidence.msAgo ?? 0) : 0)
   const mayLackWork = evidence.kind !== 'folder' && wasSilentAt(step, id, endedBy)
-  noteEnded(step.state, [id], mayLackWork ? 'late' : 'in_time')
+  noteEnded(step, [id], mayLackWork ? 'late' : 'in_time')
 }
 
 /** Whether its last sign of life was too old by then. Also true if this peer can't know. */
@@ -58,11 +66,21 @@ function wasSilentAt({ state }: Step, id: ProcessId, at: number): boolean {
 }
 
 /** Records that these processes have ended, with the strength of the proof. It never weakens a proof, and ignores this peer itself. */
-export function noteEnded({ ended, self }: CoreState, processes: readonly ProcessId[], proof: EndProof): void {
+export function noteEnded({ state, now }: Step, processes: readonly ProcessId[], proof: EndProof): void {
+  const { ended, self } = state
   for (const key of processes.map(keyOf)) {
-    if (key !== keyOf(self) && ended.get(key) !== 'in_time') ended.set(key, proof)
+    const known = ended.get(key)
+    if (key !== keyOf(self) && known?.proof !== 'in_time') ended.set(key, { proof, at: known?.at ?? now })
   }
   forgetOldest(ended)
+}
+
+/** Drops the oldest entries of a map that has more than `limits.peersMax`. */
+export function forgetOldest(processes: Map<string, unknown>): void {
+  for (const oldest of processes.keys()) {
+    if (processes.size <= limits.peersMax) break
+    processes.delete(oldest)
+  }
 }
 
 /** Returns the part of a message that tells the leader that these members have ended; empty if there are none. */

@@ -26,9 +26,9 @@ import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from '../state.ts'
 import type { Step } from '../step.ts'
-import { noteAlive, onEvidence } from './ended.ts'
-import { noteProof, noteRefusal, refute } from './proof.ts'
-import { awaitedUntil, endSilence, isSilent, mayTimeOut, queriesMax } from './silence.ts'
+import { onEvidence, refuteEnd } from './ended.ts'
+import { forgetRefusals, noteRefusal } from './refusals.ts'
+import { awaitedUntil, awaitsRefusing, endSilence, isSilent, mayTimeOut, queriesMax } from './silence.ts'
 
 /** Records that a peer is connected. Returns true if it was restarted: it is a new incarnation, without the promises of the old one. */
 export function onPeerUp(step: Step, member: Member): boolean {
@@ -74,22 +74,31 @@ export function onPeerDown(step: Step, peer: PeerId): void {
 }
 
 /**
- * Handles a connection that the host of a peer has refused. That answers a query, so it asks again at once. After a few refusals it
- * declares the peer dead.
+ * Handles a connection that the host of a peer has refused. That answers a query, so it asks again at once. After a few refusals it gives
+ * the peer up, unless the barrier waits for it.
  */
 export function onUnreachable(step: Step, { peer, isProven }: Extract<Input, { type: 'unreachable' }>): void {
-  const known = step.state.peers.get(peer)
+  const { state, now } = step
+  const known = state.peers.get(peer)
   if (known === undefined || known.connected) return
-  if (isProven) noteProof(step, known.member)
+  if (isProven) onEvidence(step, known.member, { kind: 'gone' })
   else noteRefusal(step, known.member)
 
   const { query } = known
+  const plan = openPlan(state)
   if (query === null) return
-  if (query.attempts < queriesMax(step.state)) ask(step, known, query)
-  else {
-    onEvidence(step, known.member, { kind: 'refusal' })
-    giveUp(step, known, 'dead')
-  }
+  if (query.attempts < queriesMax(state)) ask(step, known, query)
+  else if (plan !== null && awaitsRefusing(state, plan, known.member)) query.deadlineAt = now + limits.refusalAgainMs
+  else giveUp(step, known, 'dead')
+}
+
+/** Records the driver's proof that a process has ended. If its connection has closed too, nobody waits for it any longer. */
+export function onProof(step: Step, input: Extract<Input, { type: 'evidence' }>): void {
+  onEvidence(step, input, input.evidence)
+
+  const known = step.state.peers.get(input.peer)
+  const isClosed = known?.member.incarnation === input.incarnation && !known.connected
+  if (isClosed && known.verdict !== 'left') giveUp(step, known, 'dead')
 }
 
 /** Records a sign of life from a connected peer: its silence and any open query end, and it counts as alive unless it has left. */
@@ -99,8 +108,8 @@ export function noteSignOfLife(step: Step, known: PeerState): void {
   if (!known.connected) return
   if (state.lead !== null && state.plan !== null) endSilence(step, state.plan, known)
   if (isSilent(step, known)) known.backAt = now
-  noteAlive(state, known.member)
-  refute(step, known.member)
+  refuteEnd(step, known.member)
+  forgetRefusals(state, known.member)
   known.lastHeardAt = now
   known.silentSince = now
   known.unansweredSince = null

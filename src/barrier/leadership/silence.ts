@@ -14,6 +14,7 @@ import type { Member, StageSpec } from '../protocol/plans.ts'
 import type { CoreState, PeerState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { hasEnded } from './ended.ts'
+import { hasRefusedLong, refusedSince } from './refusals.ts'
 
 type Moment = Pick<Step, 'state' | 'now'>
 
@@ -50,14 +51,23 @@ export function awaitedUntil(state: CoreState, plan: PlanState, member: Member):
 }
 
 /**
- * Counts silent members as alive again, if the barrier that has just opened waits for silent members. The last barrier had given up on them
- * too late to exclude them.
+ * Tells whether the open barrier waits for this member although its host refuses connections. It does if one loss would end the plan, or if
+ * it waits for silent members: a firewall may only be reloading its rules. The wait for a silent member may end sooner.
  */
-export function awaitAgain({ peers }: CoreState, plan: PlanState): void {
-  if (lostAfterMs(plan) === 0) return
-  for (const { peer } of plan.members) {
-    const known = peers.get(peer)
-    if (known?.verdict === 'silent') known.verdict = 'alive'
+export function awaitsRefusing(state: CoreState, plan: PlanState, member: Member): boolean {
+  const isPatient = lostAfterMs(plan) > 0 || stageAt(plan, plan.openSequence)?.barrier.policy === 'all_or_nothing'
+  return isPatient && !hasEnded(state, member) && !hasRefusedLong(state, member)
+}
+
+/**
+ * Counts members as alive again that are silent or refuse connections, if the barrier that has just opened waits for those. The last
+ * barrier had given up on them too late to exclude them.
+ */
+export function awaitAgain(state: CoreState, plan: PlanState): void {
+  for (const member of plan.members) {
+    const known = state.peers.get(member.peer)
+    if (known?.verdict === 'silent' && lostAfterMs(plan) > 0) known.verdict = 'alive'
+    if (known?.verdict === 'dead' && awaitsRefusing(state, plan, known.member)) known.verdict = 'alive'
   }
 }
 
@@ -96,12 +106,15 @@ function isMissed(moment: Moment, known: PeerState): boolean {
   return hasIgnoredQuery && isSilent(moment, known)
 }
 
-/** Returns what is known about a lost member: that its process has ended, or how long it has been silent, and any evidence against the path to it. */
+/** Returns what is known about a lost member: that its process has ended, or how long it has been silent, and what stands in the way. */
 export function lossOf({ state, now }: Moment, plan: PlanState, member: Member): Loss {
   const known = state.peers.get(member.peer)
   const isRestarted = known !== undefined && known.member.incarnation !== member.incarnation
-  if (isRestarted || known?.verdict === 'dead' || hasEnded(state, member)) return { hasEnded: true }
-  if (known?.verdict !== 'silent') return {}
+  if (isRestarted || hasEnded(state, member)) return { hasEnded: true }
+  if (known?.verdict !== 'silent' && known?.verdict !== 'dead') return {}
+
+  const silentMs = Math.max(0, Math.round(now - lastSign(state, plan, member)))
+  if (known.verdict === 'dead' || refusedSince({ state, now }, member) !== null) return { silentMs, isRefusing: true }
 
   const evidence = {
     ...(known.isHeardByOthers && { isHeardByOthers: true as const }),
@@ -109,7 +122,7 @@ export function lossOf({ state, now }: Moment, plan: PlanState, member: Member):
     ...(known.largePackets === 'lost' && { largePackets: known.largePackets }),
   }
   const path = Object.keys(evidence).length > 0 && { path: { leader: state.self.name, ...evidence } }
-  return { silentMs: Math.max(0, Math.round(now - lastSign(state, plan, member))), ...path }
+  return { silentMs, ...path }
 }
 
 /** Leader: returns the names of the members that have left its queries unanswered. */
@@ -134,7 +147,8 @@ export function silenceNote(moment: Moment, plan: PlanState): Pick<ReadinessDige
     if (isLost && lossOf(moment, plan, member).hasEnded) ended.push(peer)
     else if (isMissed(moment, known)) {
       const forMs = Math.max(0, Math.round(now - lastSign(state, plan, member)))
-      const lostInMs = Math.round(awaitedUntil(state, plan, member) - now)
+      const refusedUntil = (refusedSince(moment, member) ?? Number.POSITIVE_INFINITY) + limits.refusedMs
+      const lostInMs = Math.round(Math.min(awaitedUntil(state, plan, member), refusedUntil) - now)
       silent.push({ peer, forMs, ...(!isLost && lostInMs > 0 && { lostInMs }) })
     }
   }

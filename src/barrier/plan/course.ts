@@ -5,9 +5,9 @@ import { noteFarewell } from '../agreement/last-decision.ts'
 import { assert } from '../assert.ts'
 import type { Crowd, Input, PlanStatus } from '../interface.ts'
 import { isNamed, rosterOf } from '../invariants.ts'
+import { hasEnded, hasLeft } from '../leadership/ended.ts'
 import { handoverTarget, loseLeader, measureClock, scheduleElection } from '../leadership/following.ts'
 import { bestSample, errorOf } from '../leadership/offset.ts'
-import { hasLeft, isProven } from '../leadership/proof.ts'
 import { awaitAgain } from '../leadership/silence.ts'
 import { limits } from '../limits.ts'
 import {
@@ -473,7 +473,7 @@ export function releaseAlone(step: Step): void {
 /** A peer that continues alone only calls a member dead with proof. In the stage of the loss, it says what a leader would say of it. */
 function excludedAlone(step: Step, plan: PlanState, member: Member): Exclusion {
   const { peer, name } = member
-  const reason = hasLeft(step.state, member) ? 'left' : isProven(step.state, member) ? 'dead' : 'unreachable'
+  const reason = hasLeft(step.state, member) ? 'left' : hasEnded(step.state, member) ? 'dead' : 'unreachable'
   if (plan.position !== plan.openSequence) return { peer, name, reason }
   return withSilence(step, plan, { peer, name, reason, ...(reason === 'dead' && { hasEnded: true }) })
 }

@@ -5,8 +5,9 @@
 
 import { farewellMs } from '../agreement/last-decision.ts'
 import type { Leaderless } from '../interface.ts'
+import { hasEnded } from '../leadership/ended.ts'
 import { loseLeader, scheduleElection, stepDown } from '../leadership/following.ts'
-import { isProven, refusedSince } from '../leadership/proof.ts'
+import { hasRefusedLong, refusedSince } from '../leadership/refusals.ts'
 import { lostAfterMsOf } from '../leadership/silence.ts'
 import { limits } from '../limits.ts'
 import { groupOf, mayRejoin, openPlan, silenceMs, stageAt } from '../membership.ts'
@@ -53,7 +54,7 @@ export function dropHopelessLeader(step: Step): void {
 
   const leader = state.peers.get(state.leader.peer)?.member
   if (state.lead !== null) stepDown(step, 'it can no longer reach a majority of the members')
-  else if (leader !== undefined && isProven(state, leader)) {
+  else if (leader !== undefined && hasEnded(state, leader)) {
     state.silentLeader = state.leader
     loseLeader(step, 'its process has ended')
   }
@@ -80,7 +81,7 @@ export function leaderless(state: CoreState, now: number): Leaderless | null {
   }
 }
 
-/** The mesh stops dialling a peer that refuses. These probes get the proof of its end, or reconnect when a firewall opens again. */
+/** The mesh stops dialling a peer that refuses. These probes show that the refusals last, or reconnect when a firewall opens again. */
 function probeAt(step: Step, plan: PlanState): number {
   const { leader, leaderlessSince } = step.state
   if ((leader !== null && !plan.unilateral) || refusingMembers(step, plan).length === 0) return NEVER
@@ -89,7 +90,11 @@ function probeAt(step: Step, plan: PlanState): number {
 }
 
 function refusingMembers(step: Step, { members }: PlanState): Member[] {
-  return step.state.refusals.size === 0 ? [] : members.filter((member) => refusedSince(step, member) !== null)
+  const { state } = step
+  if (state.refusals.size === 0) return []
+  return members.filter(
+    (member) => refusedSince(step, member) !== null && !hasRefusedLong(state, member) && !hasEnded(state, member),
+  )
 }
 
 /** When this peer gives up on the others. It doesn't while a slow message arrives: that may be the decision that it lacks. */

@@ -20,6 +20,7 @@ import { callVote } from '../leadership/election.ts'
 import { handoverTarget, scheduleElection, stepDown } from '../leadership/following.ts'
 import { countPresent, lateFrom } from '../leadership/liveness.ts'
 import { bestKnownClock } from '../leadership/offset.ts'
+import { refusedSince } from '../leadership/refusals.ts'
 import {
   isSilent,
   keepSilences,
@@ -366,7 +367,8 @@ export function standingsOf(
       return { peer, name, state: 'dead', readyAt, loss: { path: stuckPath(state, plan, peer) } }
     }
     const failed = report?.status === 'failed' && stage?.optional !== true
-    if (report === undefined || (needsAnswers && !failed && known !== undefined && isSilent(step, known))) {
+    const isAway = known !== undefined && (isSilent(step, known) || refusedSince(step, member) !== null)
+    if (report === undefined || (needsAnswers && !failed && isAway)) {
       const note = here ? ownStageNote(plan, step.now) : plan.stageNotes.get(peer)
       return { peer, name, state: 'waiting', readyAt, lateFrom: lateFrom(step, plan, known), idleMs: note?.idleMs }
     }

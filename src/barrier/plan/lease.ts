@@ -12,6 +12,7 @@ import { forSize, heartbeatSpec, isMember, openPlan, samePlan, sizeOf, stageAt, 
 import { quickPingMs } from '../pace.ts'
 import { sameBallot } from '../protocol/ballot.ts'
 import type { Decision, Exclusion } from '../protocol/decisions.ts'
+import { isFinal, workKey } from '../protocol/editions.ts'
 import { memberOf } from '../protocol/members.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
@@ -153,8 +154,7 @@ function notePromises({ leases, promises }: LeaderState, now: number): void {
 export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, excluded: readonly Exclusion[]): boolean {
   const { state, now } = step
   const lost = new Set(excluded.flatMap(({ peer, reason }) => (reason === 'dead' ? peer : [])))
-  const reports = plan.reports.get(plan.openSequence)
-  const working = plan.members.filter((one) => lost.has(one.peer) && !reports?.has(one.peer) && !hasEnded(state, one))
+  const working = plan.members.filter((one) => lost.has(one.peer) && !hasFinished(plan, one) && !hasEnded(state, one))
 
   const until = Math.max(...working.map(({ peer }) => workEndOf(step, plan, lead, peer)))
   if (now >= until) return false
@@ -163,6 +163,12 @@ export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, exc
   // The answers would be outdated by then.
   lead.collection = null
   return true
+}
+
+/** Tells whether the member has finished the open stage: it is ready, or has deposited its final report. */
+function hasFinished({ reports, editions, openSequence: sequence }: PlanState, member: Member): boolean {
+  const deposited = editions.held.get(workKey({ ...member, sequence }))
+  return reports.get(sequence)?.has(member.peer) === true || (deposited !== undefined && isFinal(deposited))
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Which members a peer without a leader misses, and whether a majority can still come about. No side effects. */
 
 import type { AbsenceReason, Leaderless } from '../interface.ts'
+import { hasEnded, hasLeft } from '../leadership/ended.ts'
 import { isUnanswering } from '../leadership/hearsay.ts'
-import { hasLeft, isProven, refusedSince } from '../leadership/proof.ts'
+import { hasRefusedLong, refusedSince } from '../leadership/refusals.ts'
 import { limits } from '../limits.ts'
 import type { Member } from '../protocol/plans.ts'
 import type { CoreState, PlanState } from '../state.ts'
@@ -26,10 +27,10 @@ export function hopelessFrom(moment: Moment, plan: PlanState): number {
   return times.sort((a, b) => a - b)[times.length - majorityOf(times.length)] ?? Number.POSITIVE_INFINITY
 }
 
-/** Tells whether the member will never vote again: it has said so, or its end is proven. */
+/** Tells whether the member will never vote again: it has said so, its process has ended, or it has refused connections for long. */
 export function isOut(state: CoreState, plan: PlanState, member: Member): boolean {
   if (member.peer === state.self.peer) return false
-  return plan.gone.has(member.peer) || hasLeft(state, member) || isProven(state, member)
+  return plan.gone.has(member.peer) || hasEnded(state, member) || hasRefusedLong(state, member)
 }
 
 /** Returns the members against which this peer has evidence. One that it has neither asked nor heard of isn't among them. */
@@ -46,9 +47,9 @@ function absence(moment: Moment, plan: PlanState, member: Member): AbsenceReason
   const known = state.peers.get(member.peer)
   const isAnother = known !== undefined && known.member.incarnation !== member.incarnation
   if (hasLeft(state, member)) return 'left'
-  if (isAnother && isProven(state, member)) return 'restarted'
+  if (isAnother && hasEnded(state, member)) return 'restarted'
   if (plan.gone.has(member.peer)) return 'left the plan'
-  if (isProven(state, member)) return 'dead'
+  if (hasEnded(state, member)) return 'dead'
   if (refusedSince(moment, member) !== null) return 'refusing connections'
   if (known?.connected !== true || isAnother) return 'not connected'
   return known.verdict === 'silent' || isUnanswering(moment, plan, member.peer) ? 'not answering' : null

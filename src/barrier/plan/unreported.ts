@@ -3,7 +3,6 @@
 import type { PlanStatus } from '../interface.ts'
 import { isNamed } from '../invariants.ts'
 import { hasEnded } from '../leadership/ended.ts'
-import { hasLeft, isProven } from '../leadership/proof.ts'
 import { samePlan, silenceMs, stageAt } from '../membership.ts'
 import type { Exclusion, Unreported } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
@@ -55,10 +54,7 @@ export function unreportedNote(
 
   // Without a decision, a member that was ready may go on with the next stage.
   const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
-  // This peer may be the one behind a firewall, so a refused connection isn't enough.
-  const ends = others.map((one) =>
-    endOf(one, hasSaidStopped(state, plan, one) || hasLeft(state, one) || isProven(state, one)),
-  )
+  const ends = others.map((one) => endOf(one, hasStopped(state, plan, one)))
   return { unreported: [...ends, ...excludedAtWork(step, plan)] }
 }
 
@@ -66,7 +62,7 @@ function endOf({ peer, name }: Member, isStopped: boolean): Unreported {
   return { peer, name, state: isStopped ? 'stopped' : 'unknown' }
 }
 
-/** Leader: tells whether the member is known to do no more work in this plan. */
+/** Tells whether the member is known to do no more work in this plan. */
 function hasStopped(state: CoreState, plan: PlanState, member: Member): boolean {
   return hasSaidStopped(state, plan, member) || hasEnded(state, member)
 }

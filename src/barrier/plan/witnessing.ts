@@ -95,10 +95,11 @@ export function answerWithEditions(step: Step, input: Extract<Input, { type: 'ed
 }
 
 /** An answer to an earlier question may still bring a newer edition, but doesn't end the wait for its sender. */
-function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, message: Of<'editions'>): void {
+function onEditions(step: Step, plan: PlanState, from: PeerId, message: Of<'editions'>): void {
+  const { state, now } = step
   const { nonce, reports, ended } = message
   // The witness may not have heard yet that a process has worked on.
-  noteEnded(state, ended ?? [], 'in_time')
+  noteEnded(step, ended ?? [], 'in_time')
   keepEditions(plan, reports)
   if (from === state.self.peer && plan.lastQuestion?.nonce === nonce) plan.lastQuestion.until = now
 

@@ -32,6 +32,8 @@ export interface Loss {
   readonly hasEnded?: true | undefined
   /** It hadn't answered for this long, ms. */
   readonly silentMs?: number | undefined
+  /** Its host refused connections. Its process may have ended, or a firewall rejects them. */
+  readonly isRefusing?: true | undefined
   readonly path?: PathFault | undefined
 }
 

@@ -35,6 +35,7 @@ export const blamed = z.strictObject({
   reason: exclusionReason,
   hasEnded: mark,
   silentMs: duration.optional(),
+  isRefusing: mark,
   path: pathFault.optional(),
 })
 

@@ -120,8 +120,7 @@ export function isClosedByPeer(error: unknown): boolean {
 }
 
 /**
- * Tells whether a dial's error proves that the process is gone: at each address, nothing listens or another peer does. One address without
- * an answer leaves that open.
+ * Tells whether each address has refused a dial, or has another peer. One address without an answer leaves that open.
  */
 export function isRefusal(error: unknown): boolean {
   if (error instanceof AggregateError && error.errors.length > 0) return error.errors.every(isRefusal)

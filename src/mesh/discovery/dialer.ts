@@ -154,7 +154,7 @@ export class Dialer {
     return await this.#open(record, { signal, force: true })
   }
 
-  /** Opens a new connection beside the old ones. Returns `gone` if the peer's process has ended, and `silent` if it doesn't answer. */
+  /** Opens a new connection beside the old ones. Returns `gone` if the peer's host refuses it, and `silent` if it doesn't answer. */
   async connectAgain(record: PeerRecord): Promise<Connection | 'gone' | 'silent'> {
     try {
       return await this.connectBeside(record, patience(record, limits.dialMs))

@@ -9,7 +9,7 @@ import { steadyNow } from '../../shared/system/clock.ts'
 import { allMessages } from '../all-messages.ts'
 import { hostOf } from '../discovery/addresses.ts'
 import { isClosedByPeer, type Unreached } from '../discovery/dial-errors.ts'
-import { Dialer } from '../discovery/dialer.ts'
+import { Dialer, hasEnded } from '../discovery/dialer.ts'
 import { Directory } from '../discovery/directory.ts'
 import { type Acquaintance, Introductions } from '../discovery/introductions.ts'
 import { Whereabouts } from '../discovery/whereabouts.ts'
@@ -486,8 +486,8 @@ export class Peers {
 
   async #reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
     const found = await this.#dialer.reach(record)
-    if (found === 'gone' && record.info !== undefined && !this.#closed) {
-      this.#events.onEvidence?.(record.info, { kind: 'refusal' })
+    if (hasEnded(record) && record.info !== undefined && !this.#closed) {
+      this.#events.onEvidence?.(record.info, { kind: 'gone' })
     }
     return found
   }

@@ -51,9 +51,9 @@ export function describeExcluded(
     if (killed.includes(one.name)) return `was ${KILLED} after ${name}`
 
     // The stages of old results don't say how an agent was lost.
-    const { hasEnded, silentMs } = ending.agents.find((blamed) => blamed.name === one.name) ?? one
+    const { hasEnded, silentMs, isRefusing } = ending.agents.find((blamed) => blamed.name === one.name) ?? one
     if (hasEnded) return `died during ${name}`
-    const known = describeLoss({ silentMs })
+    const known = describeLoss({ silentMs, ...(isRefusing && { isRefusing }) })
     return `${STOPPED_ANSWERING} during ${name}${known && ` (${known})`}`
   }
   return someOf(byDeed(excluded, describe, run)) + describeSplit(ending, 'agents')

@@ -36,7 +36,7 @@ import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { actionsOf } from './command-results.ts'
 import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
-import { killedAt } from './kills.ts'
+import { killedAt } from './agent-faults.ts'
 import { mergedStats } from './merged.ts'
 import { withOwnLinks } from './own-links.ts'
 import { putCheckIn } from './put-check.ts'
@@ -116,8 +116,12 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const missing = stage.members.filter((name) => !counted.includes(name) && !partial.includes(name))
   const excluded = (decision?.excluded ?? []).map((one) => {
     const back = returnOf(one, stage)
-    const { name, reason, hasEnded, silentMs } = one
-    const known = { ...(hasEnded && { hasEnded }), ...(silentMs !== undefined && { silentMs }) }
+    const { name, reason, hasEnded, silentMs, isRefusing } = one
+    const known = {
+      ...(hasEnded && { hasEnded }),
+      ...(silentMs !== undefined && { silentMs }),
+      ...(isRefusing && { isRefusing }),
+    }
     return { name, reason, ...(back && { isBackInTime: back.isInTime }), ...known }
   })
   const absent = start.members.map(({ name }) => name).filter((name) => !stage.members.includes(name))

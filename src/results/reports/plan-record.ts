@@ -77,6 +77,7 @@ export const decisionLineSchema = z.object({
         isSilent: mark,
         hasEnded: mark,
         silentMs: time,
+        isRefusing: mark,
         path: schemas.pathFault.optional(),
       }),
     )
@@ -398,11 +399,12 @@ export function returnedAt(decision: Decision | null): { returned?: string[] } {
 
 function lossesIn(decision: Decision): Pick<DecisionLine, 'losses'> {
   const excluded = decision.kind === 'start' ? [] : decision.excluded
-  const losses = excluded.map(({ heardForMs, isSilent, hasEnded, silentMs, path }) => ({
+  const losses = excluded.map(({ heardForMs, isSilent, hasEnded, silentMs, isRefusing, path }) => ({
     heardForMs,
     isSilent,
     hasEnded,
     silentMs,
+    isRefusing,
     path,
   }))
   return losses.some((loss) => Object.values(loss).some((value) => value !== undefined)) ? { losses } : {}

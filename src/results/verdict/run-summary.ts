@@ -3,7 +3,7 @@
 import { describeEnding } from '../../barrier/mod.ts'
 import { FORMAT, type RunSummary } from '../../criteria/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
-import { killsOf } from '../figures/kills.ts'
+import { killsOf } from '../figures/agent-faults.ts'
 import { storageOf } from '../figures/target-storage.ts'
 import { mayStillWorkIn } from '../figures/unconfirmed.ts'
 import { attemptsBefore, noteOf } from '../reports/plan-note.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { victimsOf } from '../../../src/agent/own-kills.ts'
-import { checkKills } from '../../../src/cli/session/kill-flags.ts'
-import { type Plan, parsePlan, planOfText, readKill } from '../../../src/plan/mod.ts'
+import { victimsOf } from '../../../src/agent/own-faults.ts'
+import { checkFaults } from '../../../src/cli/session/fault-flags.ts'
+import { type Plan, parsePlan, planOfText, readFault } from '../../../src/plan/mod.ts'
 import { parseDuration } from '../../../src/shared/quantities.ts'
 
 const FIVE = ['a', 'b', 'c', 'd', 'e']
@@ -16,7 +16,7 @@ const MAJORITY = `barrier: { type: majority }\n${LISTED}`
 /** The note or the refusal; null if there is none. */
 function answerTo(plan: Plan, kill: readonly string[], backAfter: number | null, agents = THREE): string | null {
   try {
-    return checkKills({ kill, backAfter }, plan, agents)
+    return checkFaults({ kill, backAfter }, plan, agents)
   } catch (error) {
     return `refused: ${(error as Error).message}`
   }
@@ -64,8 +64,8 @@ it('a resume refuses a barrier that it has passed, and takes every for the other
 
 it('an agent called random and a stage called every come first', () => {
   const { outline } = parsePlan(stagesOf('x', 'every'))
-  expect(readKill('random@every', outline, ['random'])).toMatchObject({ who: { name: 'random' }, at: 2 })
-  expect(readKill('random@every', parsePlan(LISTED).outline, FIVE)).toMatchObject({
+  expect(readFault('random@every', outline, ['random'])).toMatchObject({ who: { name: 'random' }, at: 2 })
+  expect(readFault('random@every', parsePlan(LISTED).outline, FIVE)).toMatchObject({
     who: 'random',
     at: 'every',
   })
@@ -73,7 +73,7 @@ it('an agent called random and a stage called every come first', () => {
 
 it('random draws among the members that no other flag names, and another one each time', () => {
   const { outline } = parsePlan(LISTED)
-  const kills = ['random@x', 'leader@x', 'random@x', 'b@y'].map((flag) => readKill(flag, outline, FIVE))
+  const kills = ['random@x', 'leader@x', 'random@x', 'b@y'].map((flag) => readFault(flag, outline, FIVE))
   const members = FIVE.map((name) => ({ name }))
   const draws = Array.from({ length: 100 }, (_, startAt) =>
     victimsOf(kills, { sequence: 0, leader: 'a', startAt, members }).join(' ').trim(),

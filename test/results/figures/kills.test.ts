@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { type RunSummary, renderTable } from '../../../src/cli/mod.ts'
-import { chaosOf, describeChaos } from '../../../src/cli/session/kill.ts'
-import { parsePlan, readKill } from '../../../src/plan/mod.ts'
+import { chaosOf, describeChaos } from '../../../src/cli/session/chaos-lines.ts'
+import { parsePlan, readFault } from '../../../src/plan/mod.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { gets, planOf } from '../runs.ts'
 import { madeUpRun, type StageSketch } from '../samples.ts'
@@ -24,7 +24,7 @@ function summaryWith(
   ]
   const { outline } = parsePlan(yaml)
   const kills = Object.fromEntries(
-    Object.entries(flags).map(([name, own]) => [name, own.map((flag) => readKill(flag, outline, AGENTS))]),
+    Object.entries(flags).map(([name, own]) => [name, own.map((flag) => readFault(flag, outline, AGENTS))]),
   )
   const { start, decisions } = madeUpRun({ agents: AGENTS, kills, yaml, stages })
   const results = new ResultsSoFar('made-up', start)

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { describeChaos } from '../../../src/cli/session/kill.ts'
+import { describeChaos } from '../../../src/cli/session/chaos-lines.ts'
 import { type ComparedLogs, compareDecisionLogs } from '../../../src/results/mod.ts'
 
 function line(sequence: number, more: object = {}): string {

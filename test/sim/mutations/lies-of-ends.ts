@@ -11,13 +11,13 @@ export const liesOfEnds: readonly Mutation[] = [
     withEnds: true,
   },
   {
-    name: 'one refused connection proves an end to a minority',
-    edits: [edit('leadership/proof.ts', 'now - since >= limits.refusedMs', 'true')],
+    name: 'one refused connection ends the wait of a minority',
+    edits: [edit('leadership/refusals.ts', 'known.lastAt - known.since >= limits.refusedMs', 'true')],
     withEnds: true,
   },
   {
-    name: 'refusals never prove an end',
-    edits: [edit('leadership/proof.ts', 'now - since >= limits.refusedMs', 'false')],
+    name: 'refusals never end a wait',
+    edits: [edit('leadership/refusals.ts', 'known.lastAt - known.since >= limits.refusedMs', 'false')],
     withEnds: true,
   },
   {
@@ -34,17 +34,13 @@ export const liesOfEnds: readonly Mutation[] = [
   {
     name: "a minority ignores the launcher's word",
     edits: [
-      edit(
-        'leadership/ended.ts',
-        '  else noteProof(step, id)\n',
-        "  else if (evidence.kind === 'folder') noteProof(step, id)\n",
-      ),
+      edit('plan/missing.ts', 'plan.gone.has(member.peer) || hasEnded(', 'plan.gone.has(member.peer) || hasLeft('),
     ],
     withEnds: true,
   },
   {
     name: 'a peer follows a leader that has provably ended until it falls silent',
-    edits: [edit('plan/giving-up.ts', 'leader !== undefined && isProven(state, leader)', 'false')],
+    edits: [edit('plan/giving-up.ts', 'leader !== undefined && hasEnded(state, leader)', 'false')],
     withEnds: true,
   },
   {
@@ -76,30 +72,50 @@ export const liesOfEnds: readonly Mutation[] = [
   },
   {
     name: 'a peer that stops alone takes a refused connection for a stop',
-    edits: [edit('plan/unreported.ts', 'isProven(state, one)', 'hasEnded(state, one)')],
-    from: 1470,
+    edits: [
+      edit(
+        'plan/unreported.ts',
+        'endOf(one, hasStopped(state, plan, one))',
+        'endOf(one, hasStopped(state, plan, one) || state.refusals.size > 0)',
+      ),
+    ],
     withEnds: true,
     withEditions: true,
   },
   {
     name: 'refusals before and after a silence add up',
-    edits: [edit('leadership/proof.ts', ' || now - known.lastAt > paced(state, limits.refusalGapMs)', '')],
+    edits: [edit('leadership/refusals.ts', 'now - known.lastAt > paced(state, limits.refusalGapMs)', 'false')],
     test: { file, name: 'begins the count again' },
   },
   {
     name: 'refusals count on after the peer was heard',
-    edits: [edit('leadership/proof.ts', '  refusals.delete(key)\n  if (now', '  if (now')],
+    edits: [edit('leadership/liveness.ts', '  forgetRefusals(state, known.member)\n', '')],
     test: { file, name: 'rejects again and again' },
   },
   {
     name: 'the last message of a process refutes the proof that has overtaken it',
-    edits: [edit('leadership/proof.ts', 'now - (proofs.get(key) ?? now) >= silenceMs(state)', 'true')],
+    edits: [edit('leadership/ended.ts', 'now - known.at >= NEWS_MS', 'true')],
     test: { file, name: 'overtakes' },
   },
   {
     name: 'a peer goes on alone although it knows of an abort',
     edits: [edit('plan/giving-up.ts', ' && plan.abortReason === null', ' && !plan.isStopped')],
     test: { file, name: 'has stopped alone' },
+  },
+  {
+    name: 'all_or_nothing gives a member up at its first refusals',
+    edits: [edit('leadership/silence.ts', 'return isPatient && ', 'return false && ')],
+    test: { file: 'refusals.test.ts', name: 'rejects for 10 s' },
+  },
+  {
+    name: 'a refused connection proves an end',
+    edits: [edit('leadership/liveness.ts', 'if (isProven) onEvidence(', 'if (true) onEvidence(')],
+    test: { file: 'refusals.test.ts', name: 'after its lease' },
+  },
+  {
+    name: 'a barrier waits on for a member whose end is proven',
+    edits: [edit('leadership/liveness.ts', 'if (isClosed && ', 'if (false && ')],
+    test: { file: 'refusals.test.ts', name: 'a launcher has seen' },
   },
   {
     name: "a peer that was suspended doesn't say so",

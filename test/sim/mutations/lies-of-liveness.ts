@@ -54,6 +54,6 @@ export const liesOfLiveness: readonly Mutation[] = [
   {
     name: 'a peer that continues alone calls the others dead',
     story: '51-alone-after-a-split.txt',
-    edits: [edit('plan/course.ts', "isProven(step.state, member) ? 'dead' : 'unreachable'", "'dead'")],
+    edits: [edit('plan/course.ts', "hasEnded(step.state, member) ? 'dead' : 'unreachable'", "'dead'")],
   },
 ]

@@ -14,7 +14,7 @@ export const liesOfSilence: readonly Mutation[] = [
   {
     name: 'a silent member is said to have ended',
     withSilences: true,
-    edits: [edit(SILENCE, "known?.verdict === 'dead' || hasEnded", "known?.verdict !== 'alive' || hasEnded")],
+    edits: [edit(SILENCE, 'isRestarted || hasEnded', "known?.verdict !== 'alive' || hasEnded")],
   },
   {
     name: 'a member that the last barrier has given up on gets no wait',

@@ -8,7 +8,7 @@ import { listsNames } from '../../../work/operations.ts'
 import { bytesIn } from '../../arguments/block-sizes.ts'
 import type { ListFlag } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
-import { rejoinFor } from '../../session/kill-flags.ts'
+import { rejoinFor } from '../../session/fault-flags.ts'
 import { CLEANUP, type Keys, planText } from '../own-plan.ts'
 import {
   combinationsOf,

@@ -15,7 +15,7 @@ import { plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../session/env-file.ts'
-import { checkKills } from '../../session/kill-flags.ts'
+import { checkFaults } from '../../session/fault-flags.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
 import { leftFolder } from '../../session/left-files.ts'
 import { commandLine } from '../../session/leftovers.ts'
@@ -49,7 +49,7 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   const plan = withAgents(given.plan, names)
   const run = { ...given, plan }
   checkCommandsHaveAgents(plan, names)
-  const onKills = checkKills(command, plan, names)
+  const onKills = checkFaults(command, plan, names)
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const peers = localPeerSet(run, await readSecret(command.secretFile))
   // On a terminal, the announcement of a line says enough about one agent.

@@ -6,7 +6,7 @@ import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { readEnvironment } from '../../session/env-file.ts'
-import { checkKills } from '../../session/kill-flags.ts'
+import { checkFaults } from '../../session/fault-flags.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import type { Aftermath } from '../../session/session-end.ts'
@@ -81,7 +81,7 @@ export class HostPeers implements PeerSet {
     const names = planned.map(({ name }) => name)
     this.#plan = withAgents(this.#plan, names)
     checkAgentsFit(this.#plan, planned.length)
-    const onKills = checkKills(this.#command, this.#plan, names)
+    const onKills = checkFaults(this.#command, this.#plan, names)
     tellNotices({ plan: this.#plan, ...this.#announced }, planned.length)
     if (onKills !== null) say(`note: ${onKills}`)
     checkThisMachine(planned.length, this.#launcher.site.kind)

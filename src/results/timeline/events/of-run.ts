@@ -4,7 +4,7 @@ import { type Disturbance, FINDINGS, type RunEvent, type RunSummary, type StageS
 import { sum } from '../../../shared/numbers.ts'
 import type { TotalRow } from '../../../work/results/row-cuts.ts'
 import { absencesOf } from '../../figures/absences.ts'
-import { type TimedKill, timedKillsAt } from '../../figures/kills.ts'
+import { type TimedKill, timedKillsAt } from '../../figures/agent-faults.ts'
 import { evenLoadsIn, hasEvenLoad } from '../../figures/rates/even-loads.ts'
 import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../../reports/plan-record.ts'
 import { totalOf } from '../../tables/perf-log.ts'

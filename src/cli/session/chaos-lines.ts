@@ -1,7 +1,7 @@
 /** What the last screen says about `--kill`: each kill, whether the decision logs agree, and the flags that repeat the kills. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { readKill } from '../../plan/mod.ts'
+import { readFault } from '../../plan/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import { formatMilliseconds, plural } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
@@ -144,7 +144,7 @@ function describeLogs({ decisions, isOfFolders }: KillLogs, agentCount: number):
 function sameKills({ kills = [], outline, agents }: RunSummary): string[] {
   const names = outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name))
   const drawn = new Set(
-    [...new Set(kills.map(({ flag }) => flag))].filter((flag) => readKill(flag, outline, agents).who === 'random'),
+    [...new Set(kills.map(({ flag }) => flag))].filter((flag) => readFault(flag, outline, agents).who === 'random'),
   )
 
   const flags: string[] = []

@@ -16,7 +16,7 @@ export interface Kill {
  * Parses a value of `--kill`, WHO@STAGE, into the agent to kill and the barrier at which to kill it. A stage stands for its first
  * iteration; for an unknown stage, `at` is null. If an agent is called "random" or a stage "every", that name wins over the keyword.
  */
-export function readKill(flag: string, { stages }: Pick<Outline, 'stages'>, agents: readonly string[]): Kill {
+export function readFault(flag: string, { stages }: Pick<Outline, 'stages'>, agents: readonly string[]): Kill {
   const cut = flag.indexOf('@')
   const [name, stage] = [flag.slice(0, cut), flag.slice(cut + 1)]
   const who = name === 'leader' || (name === 'random' && !agents.includes(name)) ? name : { name }

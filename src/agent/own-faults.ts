@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, StageReport, StartDecision } from '../barrier/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
-import { isDueAt, type Kill, readKill } from '../plan/mod.ts'
+import { isDueAt, type Kill, readFault } from '../plan/mod.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
 import { now } from '../shared/system/clock.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
@@ -53,7 +53,7 @@ export function victimsOf(kills: readonly Kill[], opening: Opening): (string | u
  * Carries out the `--kill` flags of this node in one plan: it finds the barrier at which a flag ends this agent, and kills the process
  * there.
  */
-export class OwnKills {
+export class OwnFaults {
   readonly #kills: Promise<readonly Kill[]>
   readonly #runtime: AgentRuntime
   readonly #mesh: Mesh
@@ -117,5 +117,5 @@ async function killsIn(runtime: AgentRuntime, flags: readonly string[]): Promise
   // Without a readable plan, the first stage fails.
   const outline = (await runtime.outline(members)) ?? { stages: [] }
   const agents = members.map(({ name }) => name)
-  return flags.map((flag) => readKill(flag, outline, agents))
+  return flags.map((flag) => readFault(flag, outline, agents))
 }

@@ -1,7 +1,7 @@
 /** Checks `--kill` and `--back-after` against a plan, before any agent starts. Pure. */
 
 import { type BarrierSpec, someOf } from '../../barrier/mod.ts'
-import { isDueAt, type Kill, type Plan, readKill } from '../../plan/mod.ts'
+import { isDueAt, type Kill, type Plan, readFault } from '../../plan/mod.ts'
 import { usageError } from '../../shared/errors.ts'
 import { plural } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
@@ -42,7 +42,7 @@ export function rejoinFor(backAfter: number): number {
  * Checks `--kill` and `--back-after` against the plan and its agents. Throws a PacelineError `USAGE` if a kill can't take place. Returns a
  * note if the plan won't go on after the kills, or an agent can't come back; otherwise null.
  */
-export function checkKills({ kill, backAfter }: KillFlags, plan: Plan, agents: readonly string[]): string | null {
+export function checkFaults({ kill, backAfter }: KillFlags, plan: Plan, agents: readonly string[]): string | null {
   if (kill.length === 0) return null
   if (agents.length < 2) {
     throw refusal('this run has only one agent, so nobody could continue. Use 3 or more, with --agents or --hosts')
@@ -68,7 +68,7 @@ function refusal(why: string): Error {
 }
 
 function checkedKill(flag: string, { outline, stages, resumesAt = 1 }: Plan, agents: readonly string[]): Kill {
-  const kill = readKill(flag, outline, agents)
+  const kill = readFault(flag, outline, agents)
   const { who, at } = kill
   const stage = flag.slice(flag.indexOf('@') + 1)
   if (typeof who !== 'string' && !agents.includes(who.name)) {
