@@ -31,6 +31,7 @@ import {
   wasTakenOver,
   wholeReport,
 } from '../results/mod.ts'
+import type { FaultFlags } from '../shared/deeds.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
 import { IoError } from '../shared/io-errors.ts'
 import { jsonIn } from '../shared/json-in.ts'
@@ -73,8 +74,8 @@ export interface AgentOptions {
    * results. `nothing`: the exit code only says how the plan ended.
    */
   readonly atEnd: 'all' | 'verdict' | 'nothing'
-  /** The values of `--kill`. Reports carry them, so that every result folder knows which losses were asked for. */
-  readonly kills?: readonly string[]
+  /** The values of `--kill` and the like. Reports carry them, so that every result folder knows which faults were asked for. */
+  readonly faults?: Partial<FaultFlags>
   readonly beforeReady?: BeforeReady | undefined
   readonly observers: Required<Observer>
 }
@@ -198,7 +199,7 @@ class PlanWork {
   /** Resolves when the engine begins to remove its lock files. */
   readonly #releasing = Promise.withResolvers<void>()
   readonly #runtime: AgentRuntime
-  readonly #kills: OwnFaults
+  readonly #faults: OwnFaults
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
   readonly #opened: Promise<unknown>
   /** Resolves to whether this process was admitted again. Null unless it asks for that. */
@@ -210,7 +211,7 @@ class PlanWork {
 
   /** `before`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
   constructor(options: AgentOptions, runtime: AgentRuntime, before: PlanWork | null) {
-    const { mesh, observers, kills = [], beforeReady } = options
+    const { mesh, observers, faults = {}, beforeReady } = options
     this.#options = options
     this.#runtime = runtime
     this.#start = runtime.start
@@ -225,11 +226,11 @@ class PlanWork {
     this.exchange = exchange
     if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)
     observers.editions(runtime.start.plan, exchange.editions)
-    this.#kills = new OwnFaults(kills, runtime, mesh, observers.log)
+    this.#faults = new OwnFaults(faults, runtime, mesh, observers.log)
     this.stages = new OwnStages({
       mesh,
       observers,
-      kills: this.#kills,
+      faults: this.#faults,
       beforeReady,
       runtime,
       exchange,
@@ -304,7 +305,7 @@ class PlanWork {
     if (decision.plan.uid !== this.#start.plan.uid) return
     this.#runtime.note(decision)
     this.exchange.note(decision)
-    if (decision.kind !== 'abort') this.#kills.note(decision)
+    if (decision.kind !== 'abort') this.#faults.note(decision)
     this.#recorder.writeDecision(decision.sequence, (results) => results?.recordAll(inWholeRun(this.#start, decided)))
   }
 

@@ -10,6 +10,7 @@ const sequence = number.describe('number of the barrier: 0 before the first stag
 const stage = text.describe("the stage's name")
 const term = number.describe('sequence number of the election that chose the leader')
 const leader = text.describe('name of the leader')
+const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
 const status = z.enum(['ok', 'failed'])
 
 /** `event` and its fields. Peers are given by name. */
@@ -107,7 +108,8 @@ export const logEventSchema = z.discriminatedUnion('event', [
   z
     .strictObject({
       event: z.literal('barrier.progress'),
-      ...{ plan, sequence, ready: names, waiting: names, failed: names },
+      ...{ plan, sequence, stage, policy, ready: names, waiting: names, failed: names },
+      lost: names.optional().describe('the agents that the leader has lost; absent if there are none'),
       awaited: names
         .optional()
         .describe('if `rejoin` is set, the lost agents that the barrier waits for; absent if there are none'),
@@ -123,8 +125,19 @@ export const logEventSchema = z.discriminatedUnion('event', [
       sequence,
       term,
       leader,
-      policy: z.enum(['all_or_nothing', 'majority', 'best_effort']),
+      stage: text.describe('the stage before the barrier; empty for barrier 0'),
+      policy,
       members: names.describe('agents that continue'),
+      late: names
+        .optional()
+        .describe("those of `members` that weren't ready, under `best_effort`; absent if there are none"),
+      last: z
+        .strictObject({ name: text, afterMs: number })
+        .readonly()
+        .optional()
+        .describe(
+          'if the others waited for an agent: its `name`, and the time from the first ready agent to the release, `afterMs`',
+        ),
       excluded: z
         .array(z.strictObject({ name: text, reason: text }).readonly())
         .readonly()

@@ -2,9 +2,11 @@
 
 import { writeSync } from 'node:fs'
 import { pino } from 'pino'
+import { describeOpenBarrier, describeRelease, someOf } from '../barrier/mod.ts'
 import { shortAddress } from '../mesh/host-port.ts'
-import { formatBytes, formatCount, formatSeconds } from '../shared/format.ts'
+import { formatBytes, formatCount, formatSeconds, plural } from '../shared/format.ts'
 import { describeReason } from '../shared/io-errors.ts'
+import { sum } from '../shared/numbers.ts'
 import { paint } from '../shared/paint.ts'
 import { now, steadyNow, wallAheadMs } from '../shared/system/clock.ts'
 import { describeFailure } from '../shared/system/failure.ts'
@@ -85,16 +87,55 @@ function tellLost(): (error: unknown) => void {
 
 function createPrettyLog(options: LogOptions, clock: () => number): Log {
   const lost = tellLost()
-  return (event) => {
+  const write = (text: string, color: Parameters<typeof paint>[0]): void => {
     const time = new Date(clock()).toISOString().slice(0, 23).replace('T', ' ')
-    const color = WARNINGS.has(event.event) ? 'yellow' : event.event.startsWith('barrier.') ? 'cyan' : 'none'
     const head = `${paint('dim', time, options.color)} ${options.peer} `
-    const line = `${head}${paint(color, printable(describeEvent(event)), options.color)}\n`
     try {
-      writeSync(options.fd ?? STDOUT, line)
+      writeSync(options.fd ?? STDOUT, `${head}${paint(color, printable(text), options.color)}\n`)
     } catch (error) {
       lost(error)
     }
+  }
+
+  const rejected = new RejectedMessages((text) => write(text, 'dim'))
+  return (event) => {
+    if (event.event === 'message.rejected' && !NEED_ACTION.has(event.reason)) return rejected.count(event.reason)
+
+    if (event.event === 'run.finished' || event.event === 'node.leaving') rejected.tell()
+    const color = WARNINGS.has(event.event) ? 'yellow' : event.event.startsWith('barrier.') ? 'cyan' : 'none'
+    write(describeEvent(event), color)
+  }
+}
+
+/** These rejections mean that a node can't take part, so a person must read each. */
+const NEED_ACTION: ReadonlySet<string> = new Set(['join', 'handshake', 'hello'])
+const COUNTED_FOR_MS = 60_000
+
+/** Counts rejected messages for a readable log. Most are only late, as after each election, and would hide what was decided. */
+class RejectedMessages {
+  readonly #write: (text: string) => void
+  readonly #counts = new Map<string, number>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(write: (text: string) => void) {
+    this.#write = write
+  }
+
+  count(reason: string): void {
+    this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1)
+    this.#timer ??= setTimeout(() => this.tell(), COUNTED_FOR_MS).unref()
+  }
+
+  /** Writes one line about the messages since the last call, if there were any. */
+  tell(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    if (this.#counts.size === 0) return
+
+    const total = sum([...this.#counts.values()], (count) => count)
+    const reasons = [...this.#counts].map(([reason, count]) => `${count} ${reason}`)
+    this.#counts.clear()
+    this.#write(`rejected ${plural(total, 'message')} (${reasons.join(', ')}); --log json lists them`)
   }
 }
 
@@ -178,16 +219,12 @@ function describeFinished(event: Extract<LogEvent, { event: 'stage.finished' }>)
 }
 
 function describeProgress(event: Extract<LogEvent, { event: 'barrier.progress' }>): string {
-  const parts = [`${event.ready.length} ready`]
-  if (event.waiting.length > 0) parts.push(`waiting for ${event.waiting.join(', ')}`)
-  if (event.awaited !== undefined) parts.push(`waiting for ${event.awaited.join(', ')} to come back`)
-  if (event.silent !== undefined) parts.push(`no answer from ${event.silent.join(', ')}`)
-  if (event.failed.length > 0) parts.push(`failed: ${event.failed.join(', ')}`)
-  return `barrier ${event.sequence}: ${parts.join('; ')}`
+  const parts = [describeOpenBarrier(event)]
+  if (event.awaited !== undefined) parts.push(`waiting for ${someOf(event.awaited)} to come back`)
+  if (event.silent !== undefined) parts.push(`no answer from ${someOf(event.silent)}`)
+  return parts.join('; ')
 }
 
 function describeReleased(event: Extract<LogEvent, { event: 'barrier.released' }>): string {
-  const lost = event.excluded.map((one) => `${one.name} (${one.reason})`).join(', ')
-  const alone = event.unilateral ? ' alone, without a quorum' : ` by ${event.leader}`
-  return `barrier ${event.sequence} released${alone}${lost === '' ? '' : `; excluded: ${lost}`}`
+  return describeRelease(event.sequence === 0 ? { ...event, stage: 'the start' } : event)
 }

@@ -1,6 +1,14 @@
 /** Logs the events of the mesh. The agent itself logs stages and the end of a plan. */
 
-import { type Decision, describeEnding, type PeerId, policyOf } from '../barrier/mod.ts'
+import {
+  type Decision,
+  describeEnding,
+  type PeerId,
+  policyOf,
+  type ReadinessDigest,
+  releaseOf,
+  type StageSpec,
+} from '../barrier/mod.ts'
 import type { Mesh, MeshEvent, PeerInfo } from '../mesh/mod.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import { describeLeaderless, LEADERLESS_AFTER_MS } from './control/leaderless.ts'
@@ -34,7 +42,7 @@ class MeshLogger {
   readonly #names = new Map<PeerId, string>()
   /** The names that agents have had. Only for these is the list of all peers worth reading. */
   readonly #taken = new Set<string>()
-  #stages: readonly string[] = []
+  #stages: readonly StageSpec[] = []
   /** As logged last. */
   #progress = ''
   #leaderless: NodeJS.Timeout | undefined
@@ -74,19 +82,8 @@ class MeshLogger {
         const { sequence, plan } = event
         return this.#log({ event: 'barrier.waiting', plan: plan.number, sequence, stage: this.#stage(sequence) })
       }
-      case 'progress': {
-        const { plan, sequence, ready, waiting, failed, dead, awaited = [], silent = [] } = event.digest
-        const named = { ready: this.#named(ready), waiting: this.#named(waiting), failed: this.#named(failed) }
-        const lost = awaited.length === 0 ? {} : { awaited: awaited.map(({ name }) => name) }
-        const missed = this.#named(silent.flatMap(({ peer }) => (dead.includes(peer) ? [] : peer)))
-        const away = { ...lost, ...(missed.length > 0 && { silent: missed }) }
-        const progress = { event: 'barrier.progress', plan: plan.number, sequence, ...named, ...away } as const
-        // Leaders repeat it every second, for hours in a long stage.
-        const text = JSON.stringify(progress)
-        if (text === this.#progress) return
-        this.#progress = text
-        return this.#log(progress)
-      }
+      case 'progress':
+        return this.#progressed(event.digest)
       case 'decided':
         return this.#decided(event.decision, event.unilateral, event.waitedMs)
       case 'members_changed': {
@@ -112,6 +109,31 @@ class MeshLogger {
       default:
         return
     }
+  }
+
+  #progressed({ plan, sequence, ready, waiting, failed, dead, awaited = [], silent = [] }: ReadinessDigest): void {
+    const policy = this.#stages[sequence - 1]?.barrier.policy
+    if (policy === undefined) return
+
+    const missed = silent.flatMap(({ peer }) => (dead.includes(peer) ? [] : peer))
+    const progress = {
+      event: 'barrier.progress',
+      plan: plan.number,
+      sequence,
+      stage: this.#stage(sequence),
+      policy,
+      ready: this.#named(ready),
+      waiting: this.#named(waiting),
+      failed: this.#named(failed),
+      ...(dead.length > 0 && { lost: this.#named(dead) }),
+      ...(awaited.length > 0 && { awaited: awaited.map(({ name }) => name) }),
+      ...(missed.length > 0 && { silent: this.#named(missed) }),
+    } as const
+
+    // Leaders repeat it every second, for hours in a long stage.
+    const text = JSON.stringify(progress)
+    if (text !== this.#progress) this.#log(progress)
+    this.#progress = text
   }
 
   /** Warns if a plan is still without a leader when an election should be over. */
@@ -160,17 +182,18 @@ class MeshLogger {
     const members = decision.members.map((member) => member.name)
     if (decision.kind === 'start') {
       for (const member of decision.members) this.#names.set(member.peer, member.name)
-      this.#stages = decision.spec.stages.map((stage) => stage.name)
+      this.#stages = decision.spec.stages
+      const stages = this.#stages.map(({ name }) => name)
       const { hash } = decision.spec
       const { uid } = decision.plan
-      this.#log({ event: 'plan.accepted', plan: common.plan, hash, agents: members, stages: this.#stages, uid })
+      this.#log({ event: 'plan.accepted', plan: common.plan, hash, agents: members, stages, uid })
     }
     this.#log({
       event: 'barrier.released',
       ...common,
-      policy: policyOf(decision),
-      members,
-      excluded: decision.kind === 'start' ? [] : decision.excluded.map(({ name, reason }) => ({ name, reason })),
+      ...(decision.kind === 'start'
+        ? { stage: '', policy: policyOf(decision), members, excluded: [] }
+        : releaseOf(decision, this.#stage(sequence), unilateral)),
       startAt: decision.startAt,
       waitedMs,
       unilateral,
@@ -207,7 +230,7 @@ class MeshLogger {
   }
 
   #stage(sequence: number): string {
-    return this.#stages[sequence - 1] ?? this.#mesh.status().stage ?? ''
+    return this.#stages[sequence - 1]?.name ?? this.#mesh.status().stage ?? ''
   }
 
   #named(peers: readonly PeerId[]): string[] {

@@ -1,22 +1,35 @@
 /**
- * `--kill` on a node. The agent names the flags that end it, and the time, in its last report, since a dead agent can't say why or when
- * it died. It gives that report to another member without becoming ready, so the barrier is still open, and then sends the signal to itself.
+ * `--kill`, `--slow`, `--freeze` and `--cut` on a node. The agent names the faults that it gets in its last report of the stage, because it
+ * may not be able to tell them later. It gives that report to another member without becoming ready, so the barrier is still open, and
+ * then brings the faults about itself. The barrier core knows nothing of them.
  */
 
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, StageReport, StartDecision } from '../barrier/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
-import { isDueAt, type Kill, readFault } from '../plan/mod.ts'
+import { type AgentFault, isDueAt, readFaults } from '../plan/mod.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
+import { type DelayKind, type FaultFlags, hasFaults } from '../shared/deeds.ts'
+import { sum } from '../shared/numbers.ts'
+import { durationText } from '../shared/quantities.ts'
 import { now } from '../shared/system/clock.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { Log } from './log.ts'
 
 /** The signal comes this long after the report was made, which leaves time to hand it over, ms. If that takes longer, the signal waits. */
 const KILL_AFTER_MS = 200
+/** A slow agent shows this often that it is alive, ms. */
+const SIGN_MS = 1000
 
-type DueKill = Pick<ReportContent, 'killedBy' | 'killAt'>
+const DOING: Readonly<Record<DelayKind, string>> = {
+  slow: 'Holding this node back',
+  freeze: 'Freezing this node',
+  cut: 'Cutting this node off',
+}
+
+/** What a report says of the faults that its agent gets next. */
+export type DueFaults = Pick<ReportContent, 'killedBy' | 'killAt' | 'delayedBy'>
 
 /** The decision that starts a stage. */
 type Opening = Pick<StartDecision, 'leader' | 'startAt'> & {
@@ -24,23 +37,33 @@ type Opening = Pick<StartDecision, 'leader' | 'startAt'> & {
   readonly members: readonly { readonly name: string }[]
 }
 
+/** The stage whose barrier has the faults. */
+export interface FinishedStage {
+  readonly plan: PlanRef
+  readonly report: Pick<StageReport, 'sequence' | 'status' | 'payload'>
+  /** Ends the wait of a slow agent. */
+  readonly signal: AbortSignal
+  /** Called each second while the agent is slow. */
+  onWaiting(): void
+}
+
 /**
- * Returns for each `--kill` flag the name of the agent to kill at the end of the stage that `opening` starts; undefined if the flag kills
- * none there. Even a random choice only depends on `opening`, so nodes with the same flags draw the same agents, and a leader's successor
- * doesn't die at the same barrier. Pure.
+ * Returns for each fault the name of the agent that gets it at the end of the stage that `opening` starts; undefined if it isn't due there.
+ * Even a random choice only depends on `opening`, so nodes with the same flags draw the same agents, and a leader's successor doesn't get
+ * the fault at the same barrier. Pure.
  */
-export function victimsOf(kills: readonly Kill[], opening: Opening): (string | undefined)[] {
+export function victimsOf(faults: readonly AgentFault[], opening: Opening): (string | undefined)[] {
   const { sequence, leader, startAt, members } = opening
-  const isDue = (kill: Kill): boolean => isDueAt(kill, sequence + 1)
-  const victims = kills.map((kill) => {
-    if (!isDue(kill) || kill.who === 'random') return undefined
-    return kill.who === 'leader' ? leader : kill.who.name
+  const isDue = (fault: AgentFault): boolean => isDueAt(fault, sequence + 1)
+  const victims = faults.map((fault) => {
+    if (!isDue(fault) || fault.who === 'random') return undefined
+    return fault.who === 'leader' ? leader : fault.who.name
   })
 
   // An agent that another flag names must live to see that barrier.
-  const named = new Set(kills.flatMap(({ who }) => (typeof who === 'string' ? [] : who.name)))
-  for (const [at, kill] of kills.entries()) {
-    if (!isDue(kill) || kill.who !== 'random') continue
+  const named = new Set(faults.flatMap(({ who }) => (typeof who === 'string' ? [] : who.name)))
+  for (const [at, fault] of faults.entries()) {
+    if (!isDue(fault) || fault.who !== 'random') continue
     const left = members.map(({ name }) => name).filter((name) => !victims.includes(name))
     const unnamed = left.filter((name) => !named.has(name))
     const choices = unnamed.length > 0 ? unnamed : left
@@ -49,19 +72,16 @@ export function victimsOf(kills: readonly Kill[], opening: Opening): (string | u
   return victims
 }
 
-/**
- * Carries out the `--kill` flags of this node in one plan: it finds the barrier at which a flag ends this agent, and kills the process
- * there.
- */
+/** Carries out this node's flags for faults in one plan: it finds the barriers at which they hit this agent, and brings them about. */
 export class OwnFaults {
-  readonly #kills: Promise<readonly Kill[]>
+  readonly #faults: Promise<readonly AgentFault[]>
   readonly #runtime: AgentRuntime
   readonly #mesh: Mesh
   readonly #log: Log
   #opening: Opening
 
-  constructor(flags: readonly string[], runtime: AgentRuntime, mesh: Mesh, log: Log) {
-    this.#kills = killsIn(runtime, flags)
+  constructor(flags: Partial<FaultFlags>, runtime: AgentRuntime, mesh: Mesh, log: Log) {
+    this.#faults = faultsIn(runtime, flags)
     this.#runtime = runtime
     this.#mesh = mesh
     this.#log = log
@@ -73,49 +93,75 @@ export class OwnFaults {
     this.#opening = decision
   }
 
-  /**
-   * Returns this node's kills, or undefined if it has no flag. Each report carries them, so that results know of a kill that doesn't
-   * happen.
-   */
-  async asked(): Promise<ReportContent['kills']> {
-    const kills = await this.#kills
-    return kills.length === 0 ? undefined : kills.map(({ flag, at }) => ({ flag, at }))
+  /** Returns this node's flags for a report. Each report carries them, so that results know of a fault that doesn't happen. */
+  async asked(): Promise<Pick<ReportContent, 'kills' | 'delays'>> {
+    const faults = await this.#faults
+    const kills = faults.flatMap(({ kind, flag, at }) => (kind === 'kill' ? { flag, at } : []))
+    const delays = faults.flatMap(({ kind, flag, at }) => (kind === 'kill' ? [] : { kind, flag, at }))
+    return { ...(kills.length > 0 && { kills }), ...(delays.length > 0 && { delays }) }
   }
 
-  /** Returns the flags that end this agent at the barrier of its running stage, with the time for that. Null if there are none. */
-  async dueAt(sequence: number): Promise<DueKill | null> {
-    const kills = await this.#kills
+  /** Returns the faults that this agent gets at the barrier of its running stage. Empty if there are none. */
+  async dueAt(sequence: number): Promise<DueFaults> {
+    const faults = await this.#faults
     // Under best_effort, the barrier may have been released without this agent.
-    if (this.#opening.sequence !== sequence - 1) return null
+    if (this.#opening.sequence !== sequence - 1) return {}
 
-    const victims = victimsOf(kills, this.#opening)
-    const killedBy = kills.filter((_, at) => victims[at] === this.#runtime.agent).map(({ flag }) => flag)
-    return killedBy.length === 0 ? null : { killedBy, killAt: now() + KILL_AFTER_MS }
+    const victims = victimsOf(faults, this.#opening)
+    const own = faults.filter((_, at) => victims[at] === this.#runtime.agent)
+    const killedBy = own.flatMap(({ kind, flag }) => (kind === 'kill' ? flag : []))
+    const delayedBy = own.flatMap(({ kind, flag, ms }) => (kind === 'kill' ? [] : { kind, flag, ms }))
+
+    // A kill comes after the other faults.
+    const killAt = now() + KILL_AFTER_MS + sum(delayedBy, ({ ms }) => ms)
+    return { ...(killedBy.length > 0 && { killedBy, killAt }), ...(delayedBy.length > 0 && { delayedBy }) }
   }
 
-  /** Ends this process, as `dueAt` has said. */
-  async carryOut(
-    { killedBy: flags = [], killAt = 0 }: DueKill,
-    plan: PlanRef,
-    report: Pick<StageReport, 'sequence' | 'status' | 'payload'>,
-  ): Promise<void> {
-    const { sequence } = report
-    const stage = this.#runtime.start.spec.stages[sequence - 1]?.name ?? ''
-    this.#log({ event: 'barrier.waiting', plan: plan.number, sequence, stage })
+  /** Brings about what `dueAt` has said. It resolves when the agent may say that it is ready, which a cut doesn't delay. */
+  async carryOut({ killedBy, killAt = 0, delayedBy = [] }: DueFaults, stage: FinishedStage): Promise<void> {
+    const { plan, report, signal } = stage
     await this.#mesh.editions?.deposit(plan, report)
-    await sleep(Math.max(0, killAt - now()))
 
-    const message = `Killing this node with SIGKILL, as --kill ${flags[0]} asks`
+    for (const { kind, flag, ms } of delayedBy) {
+      if (signal.aborted) break
+
+      const message = `${DOING[kind]} for ${durationText(ms)}, as --${kind} ${flag} asks`
+      this.#log({ event: 'node.warning', code: 'DELAYED', message })
+      if (kind === 'slow') await dawdle(ms, stage)
+      else if (kind === 'freeze') freeze(ms)
+      else this.#mesh.cut?.(ms)
+    }
+    if (killedBy === undefined) return
+
+    const { sequence } = report
+    const name = this.#runtime.start.spec.stages[sequence - 1]?.name ?? ''
+    this.#log({ event: 'barrier.waiting', plan: plan.number, sequence, stage: name })
+    await sleep(Math.max(0, killAt - now()), undefined, { signal }).catch(() => {})
+
+    const message = `Killing this node with SIGKILL, as --kill ${killedBy[0]} asks`
     this.#log({ event: 'node.warning', code: 'KILLED', message })
     process.kill(process.pid, 'SIGKILL')
   }
 }
 
-async function killsIn(runtime: AgentRuntime, flags: readonly string[]): Promise<Kill[]> {
-  if (flags.length === 0) return []
+async function dawdle(ms: number, { signal, onWaiting }: FinishedStage): Promise<void> {
+  const signs = setInterval(onWaiting, SIGN_MS)
+  // The stage is cancelled if the others go on without this agent.
+  await sleep(ms, undefined, { signal }).catch(() => {})
+  clearInterval(signs)
+}
+
+/** Blocks the thread that runs the mesh and all timers. Unlike SIGSTOP, that needs no other process to end it. */
+function freeze(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+}
+
+async function faultsIn(runtime: AgentRuntime, flags: Partial<FaultFlags>): Promise<AgentFault[]> {
+  if (!hasFaults(flags)) return []
+
   const { members } = runtime.start
   // Without a readable plan, the first stage fails.
   const outline = (await runtime.outline(members)) ?? { stages: [] }
   const agents = members.map(({ name }) => name)
-  return flags.map((flag) => readFault(flag, outline, agents))
+  return readFaults(flags, outline, agents)
 }

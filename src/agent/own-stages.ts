@@ -1,6 +1,6 @@
 /** The stages of one plan on this agent. It runs each one, publishes its editions, arms the next one, and reports ready. */
 
-import type { Member, Output, StartDecision, Unreported } from '../barrier/mod.ts'
+import type { Member, Output, PlanRef, StartDecision, Unreported } from '../barrier/mod.ts'
 import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh, MeshEvent } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
@@ -24,7 +24,7 @@ import { continuedReport } from './make-up.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
-import type { OwnFaults } from './own-faults.ts'
+import type { FinishedStage, OwnFaults } from './own-faults.ts'
 import { passBarrier } from './passing.ts'
 import { ProgressReports } from './progress-reports.ts'
 import { runFrom } from './stage-run.ts'
@@ -36,7 +36,7 @@ export interface OwnStagesOptions {
   readonly runtime: AgentRuntime
   readonly exchange: EditionExchange
   readonly observers: Required<Observer>
-  readonly kills: OwnFaults
+  readonly faults: OwnFaults
   readonly beforeReady: BeforeReady | undefined
   readonly recorder: Pick<Recorder<Journal>, 'hold' | 'written' | 'write' | 'results'>
 }
@@ -130,7 +130,7 @@ export class OwnStages {
 
   async #run(event: RunStage, signal: AbortSignal): Promise<void> {
     const { plan, sequence, members, late } = event
-    const { mesh, kills, beforeReady, recorder } = this.#options
+    const { mesh, beforeReady, recorder } = this.#options
     if (event.makeUp !== undefined) return await this.#help(event, event.makeUp, signal)
     if (sequence < this.#runtime.firstSequence)
       return await passBarrier({ event, runtime: this.#runtime, mesh, signal })
@@ -148,14 +148,10 @@ export class OwnStages {
     const { status } = result
     this.#keepOwn(sequence, told)
 
+    if (!signal.aborted) await this.#meetFaults(plan, { sequence, status, payload }, signal)
     if (signal.aborted) {
       if (this.#isAborting) mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
       return
-    }
-    if (this.#reported?.killedBy !== undefined) {
-      // Only a few members get the report, but every command hears the progress.
-      this.#tell(sequence, { ...afterWork(this.#progress), row: undefined, isKilled: true })
-      return await kills.carryOut(this.#reported, plan, { sequence, status, payload })
     }
     await beforeReady?.(plan, { sequence, status, payload })
     // A new folder and a large report are synced in any case, which must not last into the next stage.
@@ -166,7 +162,24 @@ export class OwnStages {
     if (status !== 'ok') void this.#armAhead(sequence + 1, members)
   }
 
-  /** Does this agent's part of the lost shares. Commands and `--kill` have had their turn in the stage's first pass. */
+  /** Brings about the faults that the stage's final report names, if any. */
+  async #meetFaults(plan: PlanRef, report: FinishedStage['report'], signal: AbortSignal): Promise<void> {
+    const due = this.#reported
+    if (due === null || (due.killedBy ?? due.delayedBy) === undefined) return
+
+    // Only a few members get the report, but every command hears the progress.
+    const progress = {
+      ...afterWork(this.#progress),
+      row: undefined,
+      isKilled: due.killedBy && true,
+      delay: due.delayedBy?.[0]?.kind,
+    }
+    const tell = (): void => this.#tell(report.sequence, progress)
+    tell()
+    await this.#options.faults.carryOut(due, { plan, report, signal, onWaiting: tell })
+  }
+
+  /** Does this agent's part of the lost shares. Commands and faults have had their turn in the stage's first pass. */
   async #help(event: RunStage, makeUp: NonNullable<RunStage['makeUp']>, signal: AbortSignal): Promise<void> {
     const { plan, sequence, members } = event
     const { mesh } = this.#options
@@ -266,7 +279,7 @@ export class OwnStages {
     // The core assumes 0 if it has no measurement. Only on the leader is that exact.
     const isOffsetUnknown = offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
     const names = await this.#runtime.submitterCommands(sequence)
-    const kills = await this.#options.kills.asked()
+    const faults = await this.#options.faults.asked()
 
     return (result, outages) => {
       const skipped = this.#runtime.reasonToSkip(sequence)
@@ -280,7 +293,7 @@ export class OwnStages {
         skipped,
         ioRate: this.#runtime.searchedRate(sequence),
         outages: outages.length > 0 ? outages : undefined,
-        kills,
+        ...faults,
         commands: names.length > 0 && skipped === undefined ? this.commands.known(sequence, names) : undefined,
       }
     }
@@ -292,22 +305,22 @@ export class OwnStages {
    */
   async #finalReport(event: RunStage, report: ReportContent, signal: AbortSignal): Promise<ToldReport> {
     const { sequence } = event
-    const first = report.commands === undefined ? await this.#withKills(event, report, signal) : report
+    const first = report.commands === undefined ? await this.#withFaults(event, report, signal) : report
     const early = this.#publishFinal(event, first, signal)
     this.#logFinished(sequence, early.result, sumOf(report.result.stats), report.skipped)
     if (report.commands === undefined) return early
 
     const commands = await this.#outcomes(sequence, early.result, signal)
-    return this.#publishFinal(event, await this.#withKills(event, { ...report, commands }, signal), signal)
+    return this.#publishFinal(event, await this.#withFaults(event, { ...report, commands }, signal), signal)
   }
 
   /**
-   * Adds the `--kill` flags that end this agent to the last report of a stage. A process that has joined the stage late is spared, because
-   * it may replace the one that was killed.
+   * Adds the faults that this agent gets to the last report of a stage. A process that has joined the stage late is spared, because it
+   * may replace the one that got them.
    */
-  async #withKills({ sequence, late }: RunStage, report: ReportContent, signal: AbortSignal): Promise<ReportContent> {
-    const kill = late === undefined ? await this.#options.kills.dueAt(sequence) : null
-    return kill === null || signal.aborted ? report : { ...report, ...kill }
+  async #withFaults({ sequence, late }: RunStage, report: ReportContent, signal: AbortSignal): Promise<ReportContent> {
+    const due = late === undefined ? await this.#options.faults.dueAt(sequence) : {}
+    return signal.aborted ? report : { ...report, ...due }
   }
 
   /** Encodes a final report to fit its share of a decision, sends it to the witnesses if the stage has begun, and returns it. */

@@ -161,8 +161,9 @@ export class StepWatch {
       const finals = reports.filter((one) => one.sequence === sequence && one.name === name && isFinal(one))
       const losses = excluded.filter((one) => one.name === name)
       const isBack = losses.length > 0 && losses.every(({ backAt = Number.NaN, dueAt = 0 }) => backAt <= dueAt)
-      const isKilled = losses.length > 0 && finals.some(({ payload }) => stepIn(payload).killedBy !== undefined)
-      return isBack || isKilled
+      const steps = losses.length === 0 ? [] : finals.map(({ payload }) => stepIn(payload))
+      const isPlanned = steps.some(({ killedBy, delayedBy }) => (killedBy ?? delayedBy) !== undefined)
+      return isBack || isPlanned
         ? []
         : {
             name,

@@ -11,7 +11,7 @@ import type {
 } from './protocol/decisions.ts'
 import type { Ending, StopRequest } from './protocol/endings.ts'
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
-import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './protocol/plans.ts'
+import type { Ballot, Member, PeerId, PlanRef, PlanSpec, Policy, ProcessId } from './protocol/plans.ts'
 
 /** Many peers on this host, which wait for the same processors. */
 export interface Crowd {
@@ -247,6 +247,8 @@ export interface CoreStatus {
   readonly plan: PlanRef | null
   readonly sequence: number
   readonly stage: string | null
+  /** Of the open barrier. Missing if there is none. */
+  readonly policy?: Policy | undefined
   readonly members: readonly Member[]
   readonly ready: readonly PeerId[]
   /** Submissions that this peer accepted or is gathering agents for, and whose plans haven't begun. */

@@ -12,6 +12,7 @@
 
 export { InvariantError } from './assert.ts'
 export { BarrierCore } from './core.ts'
+export { describeOpenBarrier, describeRelease, type Release, releaseOf } from './decision-words.ts'
 export {
   describeBarrier,
   describeEnding,

@@ -88,6 +88,8 @@ export interface HeldReport {
   readonly payload: string
   /** Own clock, when the member became ready. */
   readonly readyAt: number
+  /** When this peer got the report of another member. */
+  readonly heardAt?: number
 }
 
 /** The work of members that aren't ready. Both maps are by `workKey`. */

@@ -14,6 +14,7 @@ import type { CoreState } from './state.ts'
 export function describe(state: CoreState, now: number): CoreStatus {
   const { plan, leader } = state
   const vacant = plan === null || state.lead === null ? [] : vacantNames(plan, standingsOf({ state, now }, plan))
+  const policy = plan === null ? undefined : stageAt(plan, plan.openSequence)?.barrier.policy
   return {
     self: state.self,
     role: state.lead !== null ? 'leader' : state.campaign !== null ? 'candidate' : 'follower',
@@ -22,6 +23,7 @@ export function describe(state: CoreState, now: number): CoreStatus {
     plan: plan?.ref ?? null,
     sequence: plan?.openSequence ?? 0,
     stage: plan === null ? null : (stageAt(plan, plan.position)?.name ?? null),
+    ...(policy !== undefined && { policy }),
     members: plan?.members ?? [],
     ready: plan === null ? [] : [...(plan.reports.get(plan.openSequence)?.keys() ?? [])],
     submissions: waitingSubmissions(state),

@@ -45,7 +45,7 @@ export const CHECKS = {
   },
   steady: { ...condition, claim: 'the rate became steady within the rounds of `until_steady`' },
   commands_ran: {
-    claim: 'the commands of `during` succeeded, and each `--kill` killed an agent',
+    claim: 'the commands of `during` succeeded, and each planned fault, such as `--kill`, hit an agent',
     broken: 'failed',
     unchecked: 'doubtful',
   },

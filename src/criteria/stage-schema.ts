@@ -1,6 +1,7 @@
 /** The fields that an entry of `stages` in summary.json has for every kind of stage. */
 
 import { z } from 'zod'
+import { DELAY_KINDS } from '../shared/deeds.ts'
 import { ERROR_CLASSES } from '../shared/io-errors.ts'
 import { cacheEvidenceSchema, networkSchema, nfsSchema, roomSchema, tlsSchema } from '../work/results/evidence.ts'
 import { touchSchema } from '../work/touches.ts'
@@ -273,6 +274,12 @@ export const firstFields = {
   missing: names.describe('agents that took part, but whose work is not in the results'),
   absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
   killed: names.optional().describe('agents killed by `--kill` at the end of this iteration'),
+  delayed: z
+    .array(z.object({ agent: text, kind: z.enum(DELAY_KINDS), ms: number }))
+    .optional()
+    .describe(
+      'each `agent` that `--slow`, `--freeze` or `--cut` held up at the end of this iteration, with the `kind` of the fault and its length in `ms`',
+    ),
   excluded: z
     .array(
       z.object({
@@ -293,6 +300,7 @@ export const firstFields = {
     'measured time of the slowest agent, including any downtime before it rejoined. All total rates are based on this time',
   ),
   waitedMs: number.describe('how long the first agent waited at the barrier; not included in other results'),
+  waitedFor: text.optional().describe('the agent that came last to the barrier, if the others waited for it'),
   startSpreadMs: number
     .nullable()
     .default(null)

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { schemas } from '../barrier/mod.ts'
 import { aboutSchema } from '../shared/about.ts'
+import { DELAY_KINDS } from '../shared/deeds.ts'
 import { hostSettingsSchema } from '../work/results/result-schema.ts'
 import { answerSchema, verdictSchema } from './answer-schema.ts'
 import { attemptSchema } from './attempt-schema.ts'
@@ -65,6 +66,11 @@ const killSchema = z.object({
   agent: text.optional(),
 })
 
+const delaySchema = killSchema.extend({
+  kind: z.enum(DELAY_KINDS),
+  outcome: z.enum(['delayed', 'missed', 'not_reached']),
+})
+
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
@@ -112,6 +118,12 @@ export const summarySchema = z.object({
     .optional()
     .describe(
       'each kill that [`--kill`](../guide/lost-agents.md#chaos-tests) asked for: its `flag`, the `sequence` of its barrier (null if the plan has no such stage), its `outcome` (`killed`, `missed` or `not_reached`), and the killed `agent`',
+    ),
+  delays: z
+    .array(delaySchema)
+    .optional()
+    .describe(
+      'the same for `--slow`, `--freeze` and `--cut`, with the `kind` of the fault. The `outcome` of one that happened is `delayed`',
     ),
   mayStillWork: z
     .array(z.object({ agent: text, until: number.nullable() }))
@@ -168,3 +180,11 @@ export type Absence = z.infer<typeof absenceSchema>
 export type Damage = z.infer<typeof damageSchema>
 export type StageSummary = z.infer<typeof stageSchema>
 export type TargetOnStorage = z.infer<typeof storageSchema>
+
+/** A fault that the user has planned for an agent, and what came of it. */
+export type PlannedFault = z.infer<typeof delaySchema> | (z.infer<typeof killSchema> & { readonly kind: 'kill' })
+
+/** Returns the kills and delays that were planned for a run. */
+export function plannedFaultsIn({ kills = [], delays = [] }: Pick<RunSummary, 'kills' | 'delays'>): PlannedFault[] {
+  return [...kills.map((one) => ({ ...one, kind: 'kill' as const })), ...delays]
+}

@@ -148,7 +148,9 @@ class RunningMesh implements Mesh {
       onHearsay: (peer) => this.#finder.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
       onUnreachable: (peer, isProven) => this.#driver?.feed({ type: 'unreachable', peer, isProven }),
-      onPath: (news) => this.#driver?.feed(news),
+      onPath: (news) => {
+        if (!this.#peers.isCut()) this.#driver?.feed(news)
+      },
       onEvidence: ({ peerId, incarnation }, evidence) => this.noteEvidence({ peer: peerId, incarnation }, evidence),
       onUnreached: (address, why, name) => {
         // A client needs only one peer, and often has no route to the others.
@@ -283,6 +285,10 @@ class RunningMesh implements Mesh {
     this.#driver?.feed({ type: 'evidence', peer, incarnation, evidence })
   }
 
+  cut(ms: number): void {
+    this.#peers.cutUntil = Math.max(this.#peers.cutUntil, steadyNow() + ms)
+  }
+
   status(): CoreStatus {
     return this.#agent().status()
   }
@@ -380,6 +386,7 @@ class RunningMesh implements Mesh {
       onWatching: (from) => this.#subscribers.add(from),
       knows: (peer, incarnation) => this.#peers.knows(peer, incarnation),
       guardOf: (peer) => this.#peers.guardOf(peer),
+      isCut: () => this.#peers.isCut(),
     })
     this.#subscribers.announceSoon()
     const bounds = { maxInboundStreams: limits.clientStreamsPerConnection }

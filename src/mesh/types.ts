@@ -185,6 +185,8 @@ export interface Mesh {
   sharesHost?(peerId: string): boolean
   /** Role agent: by this evidence, a decision that drops the process says whether it may have worked on. */
   noteEvidence?(process: ProcessId, evidence: Evidence): void
+  /** Role agent, for chaos tests: silently drops all messages from and to other agents for this time. Connections and commands stay. */
+  cut?(ms: number): void
   status(): CoreStatus
   /**
    * Reports events in order; the listener must not throw. Returns a function that removes it. Events from before the first

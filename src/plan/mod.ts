@@ -1,11 +1,11 @@
 /** Plans: YAML text -> checked, ordered stages. */
 
+export { type AgentFault, isDueAt, readFault, readFaults } from './agent-faults.ts'
 export { withBeforeEach } from './before-each.ts'
 export { announcePlan, describedOutline, describePlan, renderPlanDescription, tenantsOf } from './describe.ts'
 export { formerObjectsOf } from './former-sizes.ts'
 export { planInFolder } from './in-folder.ts'
 export { planSchema } from './keys/schema.ts'
-export { isDueAt, type Kill, readFault } from './agent-faults.ts'
 export { isNamedLikeTrace } from './kinds/mod.ts'
 export { PlanError } from './language/errors.ts'
 export { expandRanges, wordsOfList } from './language/ranges.ts'

@@ -4,6 +4,7 @@
  */
 
 import { type RunSummary, readingIn, rowOf } from '../criteria/mod.ts'
+import { takenOutIn } from '../results/mod.ts'
 import { formatMeasured } from '../shared/format.ts'
 import { countsInTotals } from '../work/operations.ts'
 import { resumedLines } from './attempts.ts'
@@ -20,7 +21,7 @@ import { renderOverview, type TableOptions } from './terminal-text.ts'
 
 export interface LastScreen {
   readonly machines?: ShownMachines | undefined
-  /** The command words the kills of `--kill` itself. */
+  /** The command words the planned faults itself. */
   readonly tellsKills: boolean
   /** The code of a cause that the command's last lines tell, so that its check needs no line. */
   readonly toldCause?: string | undefined
@@ -85,11 +86,11 @@ function withOperations(line: Headline, parts: readonly ChartedPart[]): Headline
   ]
 }
 
-/** Leaves out the events, the losses and the timely returns that `--kill` has caused. A check that they have broken stays. */
+/** Leaves out the events, the losses and the timely returns that planned faults have caused. A check that they have broken stays. */
 function withoutKills(summary: RunSummary): RunSummary {
-  const killed = new Set(summary.stages.flatMap((stage) => stage.killed ?? []))
+  const killed = new Set(summary.stages.flatMap(takenOutIn))
   const wasKilledIn = (sequence: number, agent: string): boolean =>
-    summary.stages.some((stage) => stage.sequence === sequence && stage.killed?.includes(agent))
+    summary.stages.some((stage) => stage.sequence === sequence && takenOutIn(stage).includes(agent))
   const hasOtherLoss = summary.stages.some(({ sequence, excluded }) =>
     excluded.some(({ name }) => killed.has(name) && !wasKilledIn(sequence, name)),
   )

@@ -1,5 +1,6 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
+import type { DelayKind } from '../shared/deeds.ts'
 import type { Attempt } from './attempts.ts'
 import type { FioWork, KindWork, KindWorks, LeftBehind } from './kinds/table.ts'
 import type { MachineSample } from './machines/sample.ts'
@@ -519,10 +520,12 @@ export interface StageProgress {
   readonly failure?: string | undefined
   /** The pause of the storage that is going on, if any. */
   readonly waiting?: Waiting | undefined
-  /** The agent's work has ended, and it waits for the submitter's commands or for its kill. */
+  /** The agent's work has ended, and it waits for the submitter's commands or has a planned fault. */
   readonly isOver?: boolean | undefined
   /** This is its last report, because `--kill` ends its process. */
   readonly isKilled?: boolean | undefined
+  /** The fault that keeps it from the barrier now. */
+  readonly delay?: DelayKind | undefined
   /** The latencies of each operation since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
   /** What was done since the last report. Missing if the stage makes no rows over time. */

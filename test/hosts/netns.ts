@@ -165,9 +165,10 @@ export class HostNetwork implements AsyncDisposable {
     nft(host, `add rule ${TABLE} cuts iifname != "lo" ${large}; add rule ${TABLE} leaving oifname != "lo" ${large}`)
   }
 
-  /** A firewall that rejects connections to this port, as firewalld does, until `heal`. */
-  reject(host: Host, port: number): void {
-    nft(host, `add rule ${TABLE} cuts iifname != "lo" tcp dport ${port} reject with icmpx admin-prohibited`)
+  /** A firewall that rejects connections to this port, as firewalld does, until `heal`. `from`: only those of this host. */
+  reject(host: Host, port: number, from?: Host): void {
+    const source = from === undefined ? 'iifname != "lo"' : `ip saddr ${from.address}`
+    nft(host, `add rule ${TABLE} cuts ${source} tcp dport ${port} reject with icmpx admin-prohibited`)
   }
 
   /** A firewall that resets the connections between two hosts to this port, old and new, as a closed port does, until `heal`. */

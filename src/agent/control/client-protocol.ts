@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
 import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
 import { observationSchema, toldEditionSchema } from '../../results/mod.ts'
+import { DELAY_KINDS } from '../../shared/deeds.ts'
 import { postSchema, stateKeyOf } from '../../work/kinds/topics.ts'
 import { SAMPLE_LINE_CHARS_MAX } from '../../work/limits.ts'
 import { waitingSchema } from '../../work/results/pauses.ts'
@@ -127,6 +128,7 @@ export const progressSchema = z.object({
   waiting: waitingSchema.optional(),
   isOver: z.boolean().optional(),
   isKilled: z.boolean().optional(),
+  delay: z.enum(DELAY_KINDS).optional(),
 })
 
 /** Kinds of operations in one stage. */

@@ -8,7 +8,10 @@ import {
   type Leaderless,
   type Loss,
   type PlanStatus,
+  type Policy,
   type ReadinessDigest,
+  type Release,
+  releaseOf,
   someOf,
 } from '../../barrier/mod.ts'
 import type { IterationOutline, Outline, StageOutline } from '../../criteria/mod.ts'
@@ -58,6 +61,7 @@ export interface AgentView extends Loss {
 
 export interface StageView extends PlannedTime {
   readonly type: string
+  readonly policy?: Policy | undefined
   /** Agents get different amounts of work, so their rates can't be compared. */
   readonly isUneven?: boolean
   /** Groups of agents with other work than the rest. */
@@ -75,6 +79,7 @@ export function stageViews({ stages }: Outline): StageView[] {
       return {
         ...plannedTimeOf(stage, iteration),
         type: stage.type,
+        policy: iteration.policy,
         isUneven,
         ...(otherWork && { otherWork }),
         ...(hasIdleAgents && { hasIdleAgents }),
@@ -109,6 +114,8 @@ export interface PlanView {
   readonly loadAt?: number | null | undefined
   readonly agents: readonly AgentView[]
   readonly leader: string
+  /** What the last barrier has decided. Missing before the first release. */
+  readonly release?: Release | undefined
   /** Why the last stage was left out; empty if it ran. */
   readonly skipped: string
   readonly unilateral: boolean
@@ -174,6 +181,10 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
     loadAt: undefined,
     agents,
     leader: decision.leader,
+    release:
+      decision.kind === 'release'
+        ? releaseOf(decision, view.stages[decision.sequence - 1]?.name ?? '', unilateral)
+        : undefined,
     skipped: decision.kind === 'release' ? (skippedIn(decision.reports[0]?.payload ?? '') ?? '') : '',
     leaderless: null,
     unilateral: view.unilateral || unilateral,

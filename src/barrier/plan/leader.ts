@@ -66,10 +66,11 @@ import { awaitsSilent, awaitsSilentOf, workLeftMs } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { makeUpBefore, stageToJudge } from './make-up.ts'
 import { packHeartbeat } from './packed-heartbeat.ts'
-import { firstReady, majorityOf, type Standing, type Verdict } from './policy.ts'
+import { majorityOf, type Standing, type Verdict } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
 import { unreportedAtAbort } from './unreported.ts'
+import { waitNote } from './waited.ts'
 
 /**
  * Leader: takes the next step towards a decision, such as proposing a start or a release, or announcing a chosen value. Returns true if
@@ -282,7 +283,7 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     excluded: [...excluded, ...verdict.excluded.map((one) => withSilence(step, plan, withLastSign(step, plan, one)))],
     reports,
     ...silencesSoFar(step, plan, verdict.excluded),
-    waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),
+    ...waitNote(step, plan, lead, standings),
     // After a return, all members prepare their next stage anew.
     startAt: now + (returned.length === 0 ? startLeadMs(step, lead) : limits.startLeadMaxMs),
     ...(hasReturns && { returned, openedAt: plan.loadAt ?? plan.openedAt }),

@@ -199,7 +199,12 @@ export function keepReport(
   if (!isOfLastPass(plan.log, { ...note, peer: from })) return
   const reports = reportsOf(plan, note.sequence)
   if (reports.has(from)) return
-  reports.set(from, { status: note.status, payload: note.payload, readyAt: step.now - note.waitedMs })
+  reports.set(from, {
+    status: note.status,
+    payload: note.payload,
+    readyAt: step.now - note.waitedMs,
+    heardAt: step.now,
+  })
   noteMoved(step, from)
   digestSoon(step)
 }

@@ -144,6 +144,8 @@ export interface ReleaseDecision extends DecisionBase {
   readonly silences?: readonly Silence[] | undefined
   /** From the first ready to the proposal, ms. */
   readonly waitedMs: number
+  /** The name of the member that came last, if most of that wait was for it. */
+  readonly waitedFor?: string | undefined
   /** When the next stage starts, in the clock of `ballot.peer`, ms. The message `decided` may announce a later time. */
   readonly startAt: number
   /** A member didn't answer the question for editions in time, so later decisions may carry more work of dropped processes. */

@@ -2,7 +2,8 @@
 
 import { z } from 'zod'
 import { settingText } from '../../plan/language/set-flag.ts'
-import { sizeText } from '../../shared/quantities.ts'
+import { FAULT_KINDS } from '../../shared/deeds.ts'
+import { parseDuration, sizeText } from '../../shared/quantities.ts'
 import {
   address,
   count,
@@ -219,26 +220,61 @@ export const cleanupRun = optional(
   { planKeys: [{ key: 'cleanup_run' }] },
 )
 /** The line that repeats `random@every` has a flag for each iteration. */
-const KILLS_MAX = 1000
-/** Declares the repeatable flag `--kill WHO@STAGE`. `help` is the start of its help text. */
-export const kill = (help: string) =>
-  repeatable(
+const FAULTS_MAX = 1000
+const DAY_MS = 86_400_000
+const lasting = z
+  .string()
+  .regex(/^[\w.-]{1,64}@.{1,256}=[^=]{1,32}$/, 'must be WHO@STAGE=TIME, such as leader@read=5s')
+  .refine((flag) => {
+    const ms = parseDuration(flag.slice(flag.lastIndexOf('=') + 1))
+    return ms !== undefined && ms > 0 && ms <= DAY_MS
+  }, 'must end with a time of at most 24h, such as =5s')
+
+/** Declares the repeatable flags that plan a fault for an agent at a barrier. `who`: the agent that gets it, for the help. */
+export const faultFlags = (who: string) => ({
+  kill: repeatable(
     'WHO@STAGE',
     z.string().regex(/^[\w.-]{1,64}@.{1,256}$/, 'must be leader@STAGE or AGENT@STAGE'),
-    `${help}. WHO is an agent's name, "leader" or "random"; STAGE is a name, a number or "every"; may be repeated`,
-    KILLS_MAX,
-  )
+    `for chaos tests: send SIGKILL to ${who} at the barrier after STAGE. WHO is an agent's name, "leader" or "random"; STAGE is a name, a number or "every"; may be repeated`,
+    FAULTS_MAX,
+  ),
+  slow: repeatable(
+    'WHO@STAGE=TIME',
+    lasting,
+    'like --kill, but the agent stays alive, and comes to the barrier TIME late',
+    FAULTS_MAX,
+  ),
+  freeze: repeatable(
+    'WHO@STAGE=TIME',
+    lasting,
+    'like --kill, but the agent stands still for TIME, and then goes on',
+    FAULTS_MAX,
+  ),
+  cut: repeatable(
+    'WHO@STAGE=TIME',
+    lasting,
+    'like --kill, but the agent runs on, and its messages from and to other agents are dropped for TIME',
+    FAULTS_MAX,
+  ),
+})
 export const killing = {
-  kill: kill('for chaos tests: send SIGKILL to WHO at the barrier after STAGE'),
+  ...faultFlags('WHO'),
   backAfter: optional(
     'TIME',
-    duration.refine((ms) => ms <= 86_400_000, 'must be at most 24h'),
+    duration.refine((ms) => ms <= DAY_MS, 'must be at most 24h'),
     'restart each killed agent after this time; in a plan, it only takes part again with barrier.rejoin',
   ),
 }
+/** Returns the rules that refuse each planned fault together with this flag: a command must watch the faults that it has asked for. */
+export const faultsRuleOut = <const Flag extends string>(flag: Flag) =>
+  FAULT_KINDS.map((kind) => ({
+    given: [kind],
+    with: [flag],
+    error: `--${kind}: cannot be combined with --attach or --detach`,
+  }))
 export const killRules = [
   { given: ['backAfter'], without: ['kill'], error: '--back-after: only works together with --kill' },
-  { given: ['kill'], with: ['detach'], error: '--kill: cannot be combined with --attach or --detach' },
+  ...faultsRuleOut('detach'),
 ] as const
 export const skipsPrepare = {
   given: ['prepareOnly'],

@@ -36,7 +36,7 @@ const GROUPS: { readonly [Title in GroupTitle]?: readonly (Key | `${Command['nam
     'runAs',
     'podTemplate',
   ],
-  'Losing an agent on purpose': ['kill', 'backAfter'],
+  'Breaking an agent on purpose': ['kill', 'slow', 'freeze', 'cut', 'backAfter'],
 }
 
 /**

@@ -29,7 +29,7 @@ export const GROUP_TITLES = [
   'Other hosts',
   'Slurm',
   'Kubernetes',
-  'Losing an agent on purpose',
+  'Breaking an agent on purpose',
   'Other flags',
 ] as const
 export type GroupTitle = (typeof GROUP_TITLES)[number]

@@ -18,6 +18,7 @@ import { abortWaitMs } from '../../barrier/mod.ts'
 import { resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
+import { faultFlagsIn } from '../../shared/deeds.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../shared/exit-codes.ts'
 import { wantsColor } from '../../shared/paint.ts'
 import { listenToParent, NO_PARENT, type Parent } from '../../shared/system/parent.ts'
@@ -184,7 +185,7 @@ async function takePart({ command, mesh, observers, containment, signals, look, 
     parentOut: local?.parentOut,
     // A parent that holds our standard input follows the plan itself.
     atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
-    kills: command.kill,
+    faults: faultFlagsIn(command),
     observers,
   })
   serveClients(served)

@@ -6,7 +6,7 @@ import type { PeerStatus } from '../../agent/control/client-protocol.ts'
 import { describeLeaderless } from '../../agent/control/leaderless.ts'
 import { describeAwaited } from '../../agent/control/progress.ts'
 import { secondsLeftOf } from '../../agent/control/time-left.ts'
-import { someOf } from '../../barrier/mod.ts'
+import { describeOpenBarrier, someOf } from '../../barrier/mod.ts'
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import {
   formatBytes,
@@ -94,12 +94,14 @@ function renderStatus(runId: string, rows: readonly PeerRow[], isVerbose: boolea
   // A busy leader may be too slow to answer.
   const followed = answered.find(({ status }) => status?.core.leader != null)?.status?.core.leader
   const leaderName = leader?.name ?? (followed == null ? 'none yet' : `${followed.name}, which hasn't answered`)
-  const lines = [`run ${runId}: ${plural(rows.length, 'peer')}, leader: ${leaderName}`]
+  const term = leader?.status == null ? '' : ` in term ${leader.status.core.term}`
+  const lines = [`run ${runId}: ${plural(rows.length, 'peer')}, leader: ${leaderName}${term}`]
   if (plan !== null) {
     const { core } = plan
     const stages = plan.plan?.stages ?? []
     const stage = core.stage === null ? '' : `, stage ${core.sequence} of ${stages.length} (${core.stage})`
     lines.push(`plan ${core.plan?.number ?? ''}${stage}${core.unilateral ? ', running alone without a quorum' : ''}`)
+    if (leader?.status != null) lines.push(...describeBarrier(leader.status))
     const awaited = (leader?.status?.core ?? core).awaited ?? []
     if (awaited.length > 0) lines.push(describeAwaited(awaited.map(({ name, forMs }) => ({ name, awaitedMs: forMs }))))
   } else {
@@ -121,6 +123,18 @@ function renderStatus(runId: string, rows: readonly PeerRow[], isVerbose: boolea
     ? renderColumns([DETAIL_HEADS, ...rows.map(detailCells)])
     : renderColumns([WORK_HEADS, ...rows.map(workCells)])
   return printableLines(`${[...lines, '', ...table].join('\n')}\n`)
+}
+
+/** Returns the line about the open barrier, which only the leader knows; none if it has no plan. */
+function describeBarrier({ core, plan }: PeerStatus): string[] {
+  const { sequence, policy, members, vacant = [] } = core
+  if (policy === undefined) return []
+
+  const names = members.map(({ name }) => name)
+  const lost = names.filter((name) => vacant.includes(name))
+  const ready = members.flatMap(({ peer, name }) => (core.ready.includes(peer) && !lost.includes(name) ? name : []))
+  const waiting = names.filter((name) => !ready.includes(name) && !lost.includes(name))
+  return [describeOpenBarrier({ sequence, stage: plan?.stages[sequence - 1] ?? '', policy, ready, waiting, lost })]
 }
 
 const WORK_HEADS = ['NAME', 'STATE', 'DONE', 'LEFT', 'OPS/S', 'THROUGHPUT', 'ERRORS']

@@ -112,7 +112,7 @@ function tellQuit(reason: StopReason, command: Options<'submit'>): SessionEnd {
 
 /** Nodes that were started in this folder have their decision logs beside the command's own. */
 async function withLogsBeside(end: SessionEnd): Promise<SessionEnd> {
-  if (end.results === null || end.summary?.kills === undefined) return end
+  if (end.results === null || (end.summary?.kills ?? end.summary?.delays) === undefined) return end
   return await withKillLogs(end, await readLogsBeside(end.results.dir))
 }
 

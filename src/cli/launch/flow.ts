@@ -2,6 +2,7 @@
 
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
+import { hasFaults } from '../../shared/deeds.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { readKillLogs } from '../session/kill-logs.ts'
 import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
@@ -96,7 +97,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
         ? quitBy(await signals.first)
         : await follow(peers, { ...run, live, servers }, caller, plan)
     looseEnds = LooseEnds.of(end)
-    if (run.command.kill.length > 0 && end.results !== null && end.summary !== null) {
+    if (hasFaults(run.command) && end.results !== null && end.summary !== null) {
       await set.fetchLogs(end, leave)
       end = await withKillLogs(end, await readKillLogs(end.results.dir, end.summary.agents))
     }

@@ -13,6 +13,7 @@ import {
   withBeforeEach,
 } from '../../plan/mod.ts'
 import type { Origin } from '../../results/mod.ts'
+import { firstFaultIn, hasFaults } from '../../shared/deeds.ts'
 import { usageError } from '../../shared/errors.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { shellWord } from '../../shared/width.ts'
@@ -90,7 +91,8 @@ function withFlags(plan: Plan, { beforeEach, cleanupRun }: Options<'run'>): Plan
 /** Throws a usage error for flags that don't fit the way the agents are started: `--kill` under srun, or `--port` for local agents. */
 export function checkFlags(command: Options<'run'>): void {
   const isTask = isSlurmTask(command)
-  if (isTask && command.kill.length > 0) throw usageError('--kill: use "paceline run --slurm" instead of srun')
+  if (isTask && hasFaults(command))
+    throw usageError(`--${firstFaultIn(command)}: use "paceline run --slurm" instead of srun`)
   if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
     throw usageError('--port needs --hosts, --slurm or --kubernetes')
   }

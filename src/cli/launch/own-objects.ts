@@ -4,9 +4,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { sentenceOf } from '../../criteria/mod.ts'
+import { NO_FAULTS } from '../../shared/deeds.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
-import { type Options, PORT_DEFAULT, run as runCommand } from '../arguments/command-table.ts'
+import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { isSlurmTask } from '../arguments/where.ts'
 import type { tellEnd } from '../session/ending.ts'
 import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
@@ -124,12 +125,10 @@ async function runCleanup({ command, folders }: OwnRun, text: string): Promise<S
   }
 }
 
-/** Returns the flags of the second run. It has the hosts of the first, shows nothing, kills no agent, and writes its results into `out`. */
+/** Returns the flags of the second run. It has the hosts of the first, shows nothing, has no faults, and writes its results into `out`. */
 function cleanupCommand(command: Options<'run'>, out: string): Options<'run'> {
   // The other tasks of srun have ended.
   const where = isSlurmTask(command) ? { agents: 1, port: PORT_DEFAULT } : {}
-  const defaults = runCommand.schema.parse({}).options
-  const withoutKills = { kill: defaults.kill, backAfter: defaults.backAfter }
   const quiet = { out, json: true, http: null, linger: null, servers: null, detach: false }
-  return { ...command, ...where, ...quiet, ...withoutKills, cleanupRun: command.runId, runId: null }
+  return { ...command, ...where, ...quiet, ...NO_FAULTS, backAfter: null, cleanupRun: command.runId, runId: null }
 }

@@ -1,8 +1,10 @@
-/** What the last screen says about `--kill`: each kill, whether the decision logs agree, and the flags that repeat the kills. Pure. */
+/** What the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat them. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
+import { type PlannedFault, plannedFaultsIn, type StageSummary } from '../../criteria/mod.ts'
 import { readFault } from '../../plan/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
+import type { DelayKind, FaultFlags, FaultKind } from '../../shared/deeds.ts'
 import { formatMilliseconds, plural } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
 import { printable } from '../../shared/width.ts'
@@ -11,11 +13,11 @@ import { COMMAND, type Killed, type KillLogs } from './kill-logs.ts'
 import { commandLine } from './leftovers.ts'
 
 /**
- * Returns all kills of a run, from the agents' logs and from its summary, with the comparison of the decision logs. Null if no kill was
+ * Returns all kills of a run, from the agents' logs and from its summary, with the comparison of the decision logs. Null if no fault was
  * asked for. `logs`: undefined if the command couldn't read any, as with nodes that the user has started.
  */
 export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined): KillLogs | null {
-  if (logs === undefined && summary?.kills === undefined) return null
+  if (logs === undefined && (summary?.kills ?? summary?.delays) === undefined) return null
 
   const logged = logs?.kills ?? []
   const unlogged = (summary === null ? [] : killsIn(summary)).filter(
@@ -59,36 +61,90 @@ function killsIn({ stages, leaders }: RunSummary): Killed[] {
 }
 
 /**
- * Returns what the last screen says about `--kill`: each kill, whether the decision logs agree, and the flags that repeat the kills. The
- * checks of the results name the kills that were missed. `backAfter`: undefined for a command that takes no `--kill`.
+ * Returns what the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat the
+ * faults. The checks of the results name those that were missed. `backAfter`: undefined for a command that takes no such flags.
  */
 export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAfter?: number | null): string {
   const { kills, decisions, isOfFolders } = logs
+  const planned = summary === null ? [] : plannedFaultsIn(summary)
+  const told = [
+    ...(summary === null ? [] : summary.stages.flatMap((stage) => describeDelays(stage, summary))),
+    ...kills.map((one) => ({ sequence: one.sequence, line: describeKill(one, summary) })),
+  ].sort((a, b) => a.sequence - b.sequence)
+
   // Without a decision at its barrier, only the log shows a kill.
-  const unreached = (summary?.kills ?? [])
-    .filter(({ outcome, sequence }) => outcome === 'not_reached' && !kills.some((one) => one.sequence === sequence))
-    .map(({ flag }) => flag)
-  const kill = summary === null || kills.length === 0 || backAfter === undefined ? [] : sameKills(summary)
-  const repeat = commandLine(flagWords({ kill, backAfter: backAfter == null ? null : durationText(backAfter) }))
+  const isLogged = ({ kind, sequence }: PlannedFault): boolean =>
+    kind === 'kill' && kills.some((one) => one.sequence === sequence)
+  const unreached = planned.filter((one) => one.outcome === 'not_reached' && !isLogged(one))
+  const lacksLogs = isOfFolders === true || decisions.unread.length > 0
+  const hasDelays = summary?.delays !== undefined
 
   const lines = [
-    ...kills.map((one) => describeKill(one, summary)),
-    ...describeLacking(kills.length, unreached, isOfFolders === true || decisions.unread.length > 0),
+    ...told.map(({ line }) => line),
+    ...describeLacking(told.length > 0, unreached, lacksLogs, hasDelays),
     describeLogs(logs, summary?.agents.length ?? 0),
-    ...(kill.length > 0 ? ['To repeat these kills, use these flags in the same command:', repeat] : []),
   ]
+  if (summary !== null && told.length > 0 && planned.length > 0 && backAfter !== undefined) {
+    const flags = { ...sameFaults(summary), backAfter: backAfter === null ? null : durationText(backAfter) }
+    lines.push(
+      `To repeat these ${hasDelays ? 'faults' : 'kills'}, use these flags in the same command:`,
+      commandLine(flagWords(flags)),
+    )
+  }
   return lines.map(printable).join('\n')
 }
 
-/** `unreached`: flags at whose barriers nothing was decided. If logs are missing, such a kill may have happened all the same. */
-function describeLacking(killCount: number, unreached: readonly string[], lacksLogs: boolean): string[] {
-  if (unreached.length > 0 && lacksLogs) {
-    return [`It is unknown whether --kill ${someOf(unreached)} happened: the run ended without a decision there.`]
-  }
+/** `unreached`: faults at whose barriers nothing was decided. If logs are missing, such a fault may have happened all the same. */
+function describeLacking(
+  hasHit: boolean,
+  unreached: readonly PlannedFault[],
+  lacksLogs: boolean,
+  hasDelays: boolean,
+): string[] {
+  const byKind = Map.groupBy(unreached, ({ kind }) => kind)
+  const flags = [...byKind].map(([kind, same]) => `--${kind} ${someOf(same.map(({ flag }) => flag))}`).join(' and ')
+  if (flags !== '' && lacksLogs)
+    return [`It is unknown whether ${flags} happened: the run ended without a decision there.`]
+
   return [
-    ...(killCount === 0 ? ['--kill: nobody was killed.'] : []),
-    ...(unreached.length === 0 ? [] : [`The run ended too early for --kill ${someOf(unreached)}.`]),
+    ...(hasHit ? [] : [hasDelays ? 'No planned fault hit an agent.' : '--kill: nobody was killed.']),
+    ...(flags === '' ? [] : [`The run ended too early for ${flags}.`]),
   ]
+}
+
+const DID: Readonly<Record<DelayKind, string>> = { slow: 'Held back', freeze: 'Froze', cut: 'Cut off' }
+
+function describeDelays(stage: StageSummary, { stages, leaders }: RunSummary): { sequence: number; line: string }[] {
+  const { sequence, name, leader, delayed = [] } = stage
+  const formerLeader = leaders.findLast(({ fromSequence }) => fromSequence < sequence)?.name
+
+  return delayed.map(({ agent, kind, ms }) => {
+    const wasLeader = agent === formerLeader
+    const sentences = [
+      `${DID[kind]} ${wasLeader ? 'the leader ' : ''}${agent} for ${durationText(ms)} at the barrier of stage ${sequence} (${name}).`,
+      ...(wasLeader && leader !== '' && leader !== agent ? [`${leader} took over.`] : []),
+      describeAnswer(agent, stage),
+    ]
+
+    const back = stages.find((later) => later.sequence >= sequence && later.returned?.includes(agent))
+    if (back !== undefined) sentences.push(`${agent} came back in stage ${back.sequence}.`)
+    return { sequence, line: sentences.join(' ') }
+  })
+}
+
+/** Says what the barrier did about an agent that was delayed. */
+function describeAnswer(
+  agent: string,
+  { leader, outcome, policy, unilateral, excluded, waitedMs, waitedFor }: StageSummary,
+): string {
+  if (leader === '') return 'No decision at that barrier is known.'
+  if (outcome === 'aborted') return `The barrier aborted the run (${policy}).`
+  if (unilateral) return `${leader} went on alone, without a quorum (${policy}).`
+
+  const time = formatMilliseconds(waitedMs)
+  if (excluded.some(({ name }) => name === agent))
+    return `The others went on without ${agent} after ${time} (${policy}).`
+  return `The barrier was released after ${waitedFor === undefined ? time : `waiting ${time} for ${waitedFor}`} (${policy}).`
 }
 
 function describeKill(killed: Killed, summary: RunSummary | null): string {
@@ -136,25 +192,27 @@ function describeLogs({ decisions, isOfFolders }: KillLogs, agentCount: number):
   }
 
   const whose = `${unread.length === 0 ? 'all ' : ''}${agents.length} agents`
-  const counts = short.map(({ owner, decisions: count }) => `${owner} has ${count} of ${most}`)
-  return `The decision logs of ${whose} agree ${extent}${short.length === 0 ? '' : `: ${someOf(counts)}`}.${notRead}`
+  if (short.length === 0) return `The decision logs of ${whose} agree ${extent}.${notRead}`
+
+  const counts = short.map(({ owner, decisions: count }) => `${owner} logged the first ${count}`)
+  return `The decision logs of ${whose} agree. There were ${most} decisions, and ${someOf(counts)}.${notRead}`
 }
 
-/** The values of `--kill`, with the agent that was drawn in place of each `random`. */
-function sameKills({ kills = [], outline, agents }: RunSummary): string[] {
+/** Returns the values of the flags, with the agent that was drawn in place of each `random`. */
+function sameFaults(summary: RunSummary): FaultFlags {
+  const { outline, agents } = summary
   const names = outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name))
-  const drawn = new Set(
-    [...new Set(kills.map(({ flag }) => flag))].filter((flag) => readFault(flag, outline, agents).who === 'random'),
-  )
 
-  const flags: string[] = []
-  for (const { flag, sequence, agent = 'random' } of kills) {
+  const flags: Record<FaultKind, string[]> = { kill: [], slow: [], freeze: [], cut: [] }
+  for (const { kind, flag, sequence, agent = 'random' } of plannedFaultsIn(summary)) {
     if (sequence === null) continue
+
+    const { who, ms } = readFault(kind, flag, outline, agents)
     const name = names[sequence - 1] ?? ''
     // Two iterations may have the same name.
     const stage = names.indexOf(name) === sequence - 1 ? name : sequence
-    if (drawn.has(flag)) flags.push(`${agent}@${stage}`)
-    else if (!flags.includes(flag)) flags.push(flag)
+    if (who === 'random') flags[kind].push(`${agent}@${stage}${kind === 'kill' ? '' : `=${durationText(ms)}`}`)
+    else if (!flags[kind].includes(flag)) flags[kind].push(flag)
   }
   return flags
 }

@@ -1,14 +1,14 @@
-/** Checks `--kill` and `--back-after` against a plan, before any agent starts. Pure. */
+/** Checks `--kill`, `--slow`, `--freeze`, `--cut` and `--back-after` against a plan, before any agent starts. Pure. */
 
 import { type BarrierSpec, someOf } from '../../barrier/mod.ts'
-import { isDueAt, type Kill, type Plan, readFault } from '../../plan/mod.ts'
+import { type AgentFault, isDueAt, type Plan, readFaults } from '../../plan/mod.ts'
+import type { FaultFlags, FaultKind } from '../../shared/deeds.ts'
 import { usageError } from '../../shared/errors.ts'
 import { plural } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
 import { printable } from '../../shared/width.ts'
 
-export interface KillFlags {
-  readonly kill: readonly string[]
+export interface ChaosFlags extends Partial<FaultFlags> {
   /** In ms. */
   readonly backAfter: number | null
 }
@@ -17,7 +17,7 @@ export interface KillFlags {
 interface Stop extends Pick<BarrierSpec, 'policy' | 'rejoinMs'> {
   readonly stage: Plan['stages'][number]
   /** Each of them ends another agent, unless the leader is also named. */
-  readonly kills: readonly Kill[]
+  readonly kills: readonly AgentFault[]
 }
 
 /** What keeps the plan from going on after a barrier, or a kill from happening at it. */
@@ -39,21 +39,21 @@ export function rejoinFor(backAfter: number): number {
 }
 
 /**
- * Checks `--kill` and `--back-after` against the plan and its agents. Throws a PacelineError `USAGE` if a kill can't take place. Returns a
- * note if the plan won't go on after the kills, or an agent can't come back; otherwise null.
+ * Checks the planned faults against the plan and its agents. Throws a PacelineError `USAGE` if one can't take place. Returns a note if the
+ * plan won't go on after the kills, or an agent can't come back; otherwise null. The other faults may show how a policy aborts.
  */
-export function checkFaults({ kill, backAfter }: KillFlags, plan: Plan, agents: readonly string[]): string | null {
-  if (kill.length === 0) return null
-  if (agents.length < 2) {
-    throw refusal('this run has only one agent, so nobody could continue. Use 3 or more, with --agents or --hosts')
-  }
+export function checkFaults({ backAfter, ...flags }: ChaosFlags, plan: Plan, agents: readonly string[]): string | null {
+  const faults = readFaults(flags, plan.outline, agents)
+  for (const fault of faults) checkFault(fault, plan, agents)
 
-  const kills = kill.map((flag) => checkedKill(flag, plan, agents))
+  const kills = faults.filter(({ kind }) => kind === 'kill')
+  if (kills.length === 0) return null
+
   const stops = stopsOf(kills, plan)
   const crowded = stops.find((stop) => stop.kills.length >= agents.length)
   if (crowded !== undefined) {
     const counts = `${plural(crowded.kills.length, 'kill')} after stage ${crowded.stage.name} would leave none of the ${agents.length} agents`
-    throw refusal(`${counts}. Use ${2 * crowded.kills.length + 1} or more`)
+    throw refusal('kill', `${counts}. Use ${2 * crowded.kills.length + 1} or more`)
   }
 
   const obstacle = obstacleIn(stops, agents.length, backAfter)
@@ -63,26 +63,31 @@ export function checkFaults({ kill, backAfter }: KillFlags, plan: Plan, agents: 
   return text
 }
 
-function refusal(why: string): Error {
-  return usageError(printable(`--kill: ${why}`))
+function refusal(kind: FaultKind, why: string): Error {
+  return usageError(printable(`--${kind}: ${why}`))
 }
 
-function checkedKill(flag: string, { outline, stages, resumesAt = 1 }: Plan, agents: readonly string[]): Kill {
-  const kill = readFault(flag, outline, agents)
-  const { who, at } = kill
-  const stage = flag.slice(flag.indexOf('@') + 1)
+function checkFault(
+  { kind, who, stage, at }: AgentFault,
+  { stages, resumesAt = 1 }: Plan,
+  agents: readonly string[],
+): void {
+  if (agents.length < 2) {
+    const why = kind === 'kill' ? 'nobody could continue' : 'nobody would wait for it'
+    throw refusal(kind, `this run has only one agent, so ${why}. Use 3 or more, with --agents or --hosts`)
+  }
   if (typeof who !== 'string' && !agents.includes(who.name)) {
-    throw refusal(`there is no agent "${who.name}". Choose leader, random, or one of ${someOf(agents)}`)
+    throw refusal(kind, `there is no agent "${who.name}". Choose leader, random, or one of ${someOf(agents)}`)
   }
   if (at === null) {
-    throw refusal(`the plan has no stage "${stage}". Its stages: ${someOf(stages.map(({ name }) => name))}`)
+    throw refusal(kind, `the plan has no stage "${stage}". Its stages: ${someOf(stages.map(({ name }) => name))}`)
   }
-
-  if (at === 'every' || at >= resumesAt) return kill
-  throw refusal(`the stage "${stage}" is over, since the run resumes at ${stages[resumesAt - 1]?.name}`)
+  if (at !== 'every' && at < resumesAt) {
+    throw refusal(kind, `the stage "${stage}" is over, since the run resumes at ${stages[resumesAt - 1]?.name}`)
+  }
 }
 
-function stopsOf(all: readonly Kill[], { stages, resumesAt = 1 }: Plan): Stop[] {
+function stopsOf(all: readonly AgentFault[], { stages, resumesAt = 1 }: Plan): Stop[] {
   return stages.slice(resumesAt - 1).flatMap((stage) => {
     const due = all.filter((kill) => isDueAt(kill, stage.position))
     // Only `random` ends another agent each time that it is repeated.

@@ -129,7 +129,7 @@ function renderAgents(view: PlanView, options: RenderOptions): string[] {
   }
   lines.push(...renderWaits(view, options))
   if (view.leaderless !== null) {
-    const parts = describeStandstill(view.leaderless)
+    const parts = describeStandstill(view.leaderless, view.agents)
     return [...lines, ...parts.map((part) => paint('yellow', clip(INDENT + part, width), color))]
   }
   const alone = view.unilateral ? ', continuing without a quorum' : ''

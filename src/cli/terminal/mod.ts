@@ -12,7 +12,16 @@ import type { PlanView } from '../../agent/control/progress.ts'
 import { steadyNow } from '../../shared/system/clock.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 import { renderBlock } from './live-lines.ts'
-import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStart, plainStatus } from './plain-lines.ts'
+import {
+  isWaiting,
+  PLAIN_INTERVAL_MS,
+  plainChanges,
+  plainPauseMs,
+  plainStart,
+  plainStatus,
+  plainWait,
+  TOLD_WAIT_MS,
+} from './plain-lines.ts'
 import { sayThrough, wrapToStream } from './say.ts'
 
 export { showSpinner } from './spinner.ts'
@@ -35,7 +44,33 @@ export interface DisplayOptions {
  */
 export function showProgress(stream: TerminalStream, first: PlanView, options: DisplayOptions): ProgressDisplay {
   if (options.mode === 'silent') return { update: () => {}, print: () => {}, close: () => {} }
-  return options.mode === 'live' ? showLive(stream, first, options.color) : showPlain(stream, first)
+  return withWaits(options.mode === 'live' ? showLive(stream, first, options.color) : showPlain(stream, first))
+}
+
+/** Makes a display say once for each barrier whom it waits for, if that takes a while. A view only changes if an agent has news. */
+function withWaits(display: ProgressDisplay): ProgressDisplay {
+  let newest: PlanView | undefined
+  let timer: NodeJS.Timeout | undefined
+  const tell = (): void => {
+    for (const line of newest === undefined ? [] : plainWait(newest)) display.print(line)
+  }
+
+  return {
+    print: display.print,
+    update: (view) => {
+      if (view.sequence !== newest?.sequence) {
+        clearTimeout(timer)
+        timer = undefined
+      }
+      newest = view
+      display.update(view)
+      if (timer === undefined && isWaiting(view)) timer = setTimeout(tell, TOLD_WAIT_MS).unref()
+    },
+    close: () => {
+      clearTimeout(timer)
+      display.close()
+    },
+  }
 }
 
 function showLive(stream: TerminalStream, first: PlanView, color: boolean): ProgressDisplay {

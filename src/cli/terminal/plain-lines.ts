@@ -11,9 +11,9 @@ import {
   totalsOf,
 } from '../../agent/control/progress.ts'
 import { describePlanLeft } from '../../agent/control/time-left.ts'
-import { describeLoss, someOf } from '../../barrier/mod.ts'
+import { describeLoss, describeOpenBarrier, describeRelease, someOf } from '../../barrier/mod.ts'
 import { slowAgentsNow } from '../../report/mod.ts'
-import { KILLED } from '../../shared/deeds.ts'
+import { HIT_BY, KILLED } from '../../shared/deeds.ts'
 import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
 import { describeStandstill } from './standstill.ts'
@@ -24,6 +24,8 @@ export const AFTER_THE_LAST = 'All stages done. Writing results…'
 /** Between two status lines at first. */
 export const PLAIN_INTERVAL_MS = 5000
 const PLAIN_PAUSE_MAX_MS = 600_000
+/** A shorter wait at a barrier is usual, and gets no line. */
+export const TOLD_WAIT_MS = 800
 /** More agents than this share a line. */
 const NAMED_MAX = 3
 
@@ -43,9 +45,10 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
     lines.push(`${after.leader} took over from ${before.leader} as leader`)
   }
   if (after.leaderless !== null && before.leaderless === null && !isAlone(after))
-    lines.push(`${describeStandstill(after.leaderless).join('. ')}.`)
+    lines.push(`${describeStandstill(after.leaderless, after.agents).join('. ')}.`)
   if (after.unilateral && !before.unilateral) lines.push('Continuing without a quorum; the results will say so')
-  lines.push(...silenceChanges(before, after), ...agentChanges(before, after))
+  lines.push(...delayChanges(before, after), ...silenceChanges(before, after), ...agentChanges(before, after))
+  lines.push(...releaseChanges(before, after))
   const known = new Set(before.agents.flatMap(({ peer, awaitedMs }) => (awaitedMs === undefined ? [] : peer)))
   const awaited = describeAwaited(after.agents.filter(({ peer }) => !known.has(peer)))
   if (awaited !== '') lines.push(awaited)
@@ -55,6 +58,34 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
     )
   }
   return lines
+}
+
+function delayChanges(before: PlanView, after: PlanView): string[] {
+  const known = new Map(before.agents.map(({ peer, progress }) => [peer, progress?.delay]))
+  return after.agents.flatMap(({ peer, name, progress }) =>
+    progress?.delay === undefined || progress.delay === known.get(peer) ? [] : `${name} is ${HIT_BY[progress.delay]}`,
+  )
+}
+
+/** Returns the line of a barrier that was released between two views, if an agent was waited for or left out. */
+function releaseChanges(before: PlanView, { sequence, stages, release }: PlanView): string[] {
+  if (sequence === before.sequence || release === undefined) return []
+
+  const hasIdleAgents = stages[release.sequence - 1]?.hasIdleAgents === true
+  const hasWaited = (release.last?.afterMs ?? 0) >= TOLD_WAIT_MS && !hasIdleAgents
+  const lacksAgents = release.excluded.length > 0 || release.late !== undefined
+  return hasWaited || lacksAgents ? [printable(describeRelease(release))] : []
+}
+
+/** Returns the line that says whom the open barrier waits for; none if no agent waits. */
+export function plainWait(view: PlanView): string[] {
+  const { sequence, stages, leaderless } = view
+  const { name: stage = '', policy } = stages[sequence - 1] ?? {}
+  const waiting = namesIn(view, 'working')
+  if (policy === undefined || waiting.length === 0 || leaderless !== null || !isWaiting(view)) return []
+
+  const others = { ready: namesIn(view, 'ready'), failed: namesIn(view, 'failed') }
+  return [printable(describeOpenBarrier({ sequence, stage, policy, waiting, ...others }))]
 }
 
 function silenceChanges(before: PlanView, after: PlanView): string[] {
@@ -156,7 +187,8 @@ export function plainStatus(view: PlanView, now: number): string {
   if (totals.pause !== '') parts.push(totals.pause)
   if (totals.errors > 0) parts.push(totals.failures)
   const working = namesIn(view, 'working')
-  if (view.leaderless !== null && !isAlone(view)) parts.push(describeStandstill(view.leaderless).join('. '))
+  if (view.leaderless !== null && !isAlone(view))
+    parts.push(describeStandstill(view.leaderless, view.agents).join('. '))
   else if (isWaiting(view) && working.length > 0) parts.push(`waiting for ${someOf(working)}`)
   parts.push(...[describeSilent(view.agents), describeAwaited(view.agents)].filter((wait) => wait !== ''))
   const slow = slowIn(view)

@@ -46,6 +46,12 @@ function throttledInAll(all: readonly CauseValues[]): CauseValues {
   return { throttled: totalOf(all, 'throttled'), answered: totalOf(all, 'answered') }
 }
 
+/** `kill`: the value of the flag. `kind`: its name, unless that is `--kill`. */
+type MissedFault = { kill: string; kind?: string }
+
+const describeMiss = ({ kill, kind }: MissedFault): string =>
+  kind === undefined ? `--kill ${kill} killed nobody` : `--${kind} ${kill} hit nobody`
+
 export const LOAD_CAUSES = {
   NONE_FAILED: { checks: ['no_errors'], result: 'held', text: '{count:operation} succeeded, and none failed' },
   NO_PAUSE_SEEN: { checks: ['no_pause'], result: 'held', text: 'The agents saw no pause in {seconds} s' },
@@ -127,16 +133,17 @@ export const LOAD_CAUSES = {
     severity: 'warning',
     checks: ['commands_ran'],
     result: 'unchecked',
-    when: "`--kill` {kill} didn't kill any agent, so the run didn't test that loss",
-    text: ({ kill, after }: { kill: string; after?: string }) =>
-      `--kill ${kill} killed nobody${after === undefined ? '' : ` after ${after}`}, so the run did not test that loss`,
+    when: "The value {kill} of `--kill`, `--slow`, `--freeze` or `--cut` didn't hit any agent, so the run didn't test that fault",
+    text: (values: MissedFault & { after?: string }) =>
+      `${describeMiss(values)}${values.after === undefined ? '' : ` after ${values.after}`}, so the run did not test that ${values.kind === undefined ? 'loss' : 'fault'}`,
   },
   KILL_WITHOUT_STAGE: {
     severity: 'warning',
     checks: ['commands_ran'],
     result: 'unchecked',
-    when: 'A node had `--kill` {kill}, but the plan has no such stage',
-    text: '--kill {kill} killed nobody, because the plan has no such stage. Its stages: {stages}',
+    when: 'A node had the value {kill} for `--kill`, `--slow`, `--freeze` or `--cut`, but the plan has no such stage',
+    text: (values: MissedFault & { stages: string }) =>
+      `${describeMiss(values)}, because the plan has no such stage. Its stages: ${values.stages}`,
   },
   // Only in folders of format 4 or older.
   ACTION_ELSEWHERE: {

@@ -1,6 +1,6 @@
 /** Causes about whose work is in the results, and how the plan ended. Pure. */
 
-import { KILLED } from '../../shared/deeds.ts'
+import { type FaultKind, HIT_BY } from '../../shared/deeds.ts'
 import { plural } from '../../shared/format.ts'
 import type { CauseRows } from '../../work/results/cause-row.ts'
 import { failure, rowsAbout } from './cause.ts'
@@ -28,9 +28,9 @@ type WorkValues = { count: number; killed: string; back: string; resumed?: strin
 export const WORK_CAUSES = {
   WORK_COUNTED: {
     ...complete.held,
-    when: 'No work is missing, except that of agents that `--kill` stopped, or that restarted and rejoined in time',
+    when: 'No work is missing, except that of agents that a planned fault took out, or that restarted and rejoined in time',
     text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
-      `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
+      `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which a planned fault took out`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
   LOAD_MISSING: {
     ...complete.broken,
@@ -133,10 +133,10 @@ export const WORK_CAUSES = {
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
   AGENT_LOST: {
     ...absence,
-    phrases: ({ known, by }: { known?: string; by?: 'kill' }): { lost: string } => ({
-      lost: by === 'kill' ? KILLED : `lost${known === undefined ? '' : ` (${known})`}`,
+    phrases: ({ known, by }: { known?: string; by?: FaultKind }): { lost: string } => ({
+      lost: by === undefined ? `lost${known === undefined ? '' : ` (${known})`}` : HIT_BY[by],
     }),
-    when: '{agents} was lost: its process ended, `--kill` ended it, or it gave no answer for too long',
+    when: '{agents} was lost: its process ended, a planned fault took it out, its host refused connections, or it gave no answer for too long',
     text: '{agents} {was} {lost}',
   },
   SHARE_MADE_UP: {

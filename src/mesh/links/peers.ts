@@ -66,6 +66,8 @@ export class Peers {
   readonly #inbounds = new Set<Inbound>()
   /** The members and newcomers of this peer's group. */
   fellows: ReadonlySet<string> = new Set()
+  /** Until this time, by `steadyNow()`, all messages are dropped. Notes about the links still pass, so that no link closes. */
+  cutUntil = 0
   #closed = false
 
   constructor({ node, gate, book, secret }: PeersParts, self: SelfInfo, events: PeersEvents) {
@@ -238,6 +240,10 @@ export class Peers {
     return trial
   }
 
+  isCut(): boolean {
+    return this.cutUntil > 0 && steadyNow() < this.cutUntil
+  }
+
   isHere(peer: string): boolean {
     return this.#records.get(peer)?.isHere === true
   }
@@ -258,7 +264,7 @@ export class Peers {
    */
   send(peer: string, document: unknown): void {
     const record = this.#records.get(peer)
-    if (record === undefined) return
+    if (record === undefined || this.isCut()) return
     // Members that accept a decision must be able to find each other without this peer.
     if (isOfType(document, 'propose')) this.#introductions.flush()
     record.tending.unusedLooks = 0
@@ -427,7 +433,7 @@ export class Peers {
         if (record.inbound !== inbound || record.info === undefined) return
         if (isNote(document)) this.#onNote(record, document, bytes)
         else if (isOfType(document, areYouThere.type)) this.#tell(record, alive)
-        else this.#events.onFrame(record.info, document, at, bytes)
+        else if (!this.isCut()) this.#events.onFrame(record.info, document, at, bytes)
       },
       onBytes: () => {
         record.tending.heard = true

@@ -19,6 +19,8 @@ export interface GossipEvents {
   /** True for an agent of this run that is here, in this incarnation. */
   knows(peer: string, incarnation: string): boolean
   guardOf(peer: string): Guard | undefined
+  /** While this is true, no message is published, delivered or passed on. */
+  isCut(): boolean
 }
 
 /** Other types are refused if they come by gossip. */
@@ -92,6 +94,7 @@ export class GossipTopic {
   }
 
   #publish(draft: Draft): void {
+    if (this.#events.isCut()) return
     // Signing takes time, even if nobody is there to read it.
     if (this.#node.services.pubsub.getSubscribers(this.#topic).length === 0) return
     this.#number += 1
@@ -103,6 +106,8 @@ export class GossipTopic {
 
   /** Accepts good messages, which are then passed on. Rejects what the author must not send; ignores what is merely late. */
   #take(source: string, author: string, data: Uint8Array): TopicValidatorResult {
+    if (this.#events.isCut()) return TopicValidatorResult.Ignore
+
     const at = steadyNow()
     const gossip = this.#decode(data)
     if (typeof gossip === 'string') {

@@ -1,10 +1,19 @@
-/** What came of the flags `--kill` that the agents' reports name. Pure. */
+/** What came of the flags `--kill`, `--slow`, `--freeze` and `--cut` that the agents' reports name. Pure. */
 
 import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
+import type { FaultKind } from '../../shared/deeds.ts'
 import { attemptsBefore } from '../reports/plan-note.ts'
-import { figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+import { type CountedFault, figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
-type AskedKill = NonNullable<RunSummary['kills']>[number]
+/** A fault that was asked for at one barrier. It has happened if it has an `agent`. */
+interface AskedFault {
+  readonly kind: FaultKind
+  readonly flag: string
+  readonly sequence: number | null
+  readonly agent?: string
+  /** The run has ended before it could happen. */
+  readonly isUnreached?: boolean
+}
 
 /** An agent that failed, left or was late wasn't killed. */
 function deadAt({ decision }: StageRecord): string[] {
@@ -19,6 +28,14 @@ export function killedAt(stage: StageRecord): Pick<StageSummary, 'killed'> {
   const marked = figuredProcesses(stage).flatMap(({ agent, killedBy, victim = [] }) => (killedBy ? agent : victim))
   const killed = deadAt(stage).filter((name) => marked.includes(name))
   return killed.length === 0 ? {} : { killed }
+}
+
+/** Returns the field `delayed`: what `--slow`, `--freeze` and `--cut` did at an iteration's barrier. It is missing if they did nothing. */
+export function delayedAt(stage: StageRecord): Pick<StageSummary, 'delayed'> {
+  const delayed = figuredProcesses(stage).flatMap(({ agent, delayedBy = [] }) =>
+    delayedBy.map(({ kind, ms }) => ({ agent, kind, ms })),
+  )
+  return delayed.length === 0 ? {} : { delayed }
 }
 
 /** A kill that took place. Times are in the clock of the leader that began the iteration, ms. */
@@ -55,40 +72,57 @@ export function timedKillsAt(stage: StageRecord, { lines }: PlanRecord): TimedKi
 }
 
 /**
- * Returns the field `kills` of a summary: each kill that any node was asked for with `--kill`, and whether it took place. A flag that
+ * Returns the fields `kills` and `delays` of a summary: each fault that any node was asked for, and whether it took place. A flag that
  * several nodes have counts once.
  */
-export function killsOf(record: PlanRecord): Pick<RunSummary, 'kills'> {
+export function faultsOf(record: PlanRecord): Pick<RunSummary, 'kills' | 'delays'> {
+  const kills: NonNullable<RunSummary['kills']> = []
+  const delays: NonNullable<RunSummary['delays']> = []
+  for (const { kind, flag, sequence, agent, isUnreached } of askedFaults(record)) {
+    const lack = isUnreached === true ? 'not_reached' : 'missed'
+    const victim = agent === undefined ? {} : { agent }
+    if (kind === 'kill') kills.push({ flag, sequence, outcome: agent === undefined ? lack : 'killed', ...victim })
+    else delays.push({ kind, flag, sequence, outcome: agent === undefined ? lack : 'delayed', ...victim })
+  }
+  return { ...(kills.length > 0 && { kills }), ...(delays.length > 0 && { delays }) }
+}
+
+function askedFaults(record: PlanRecord): AskedFault[] {
   const every = record.start.spec.stages.map((_, at) => at + 1)
   const stages = new Map(record.stages.map((stage) => [stage.sequence, stage]))
   const starts = [1, ...attemptsBefore(record.start.spec).map(({ sequence }) => sequence)]
 
-  const kills = [...record.killFlags].flatMap(([attempt, flags]) =>
-    [...flags.values()].flatMap(({ flag, at, times }): AskedKill[] => {
-      if (at === null) return [{ flag, sequence: null, outcome: 'missed' }]
+  const faults = [...record.faultFlags].flatMap(([attempt, flags]) =>
+    [...flags.values()].flatMap((fault): AskedFault[] => {
+      const { kind, flag, at } = fault
+      if (at === null) return [{ kind, flag, sequence: null }]
 
       // A resume has its own flags, and runs the interrupted stage again.
       const [from = 1, until = Number.POSITIVE_INFINITY] = starts.slice(attempt)
       const all = (at === 'every' ? every.slice(from - 1) : [at])
         .filter((sequence) => sequence < until)
-        .flatMap((sequence) => outcomesAt(flag, times, sequence, stages.get(sequence)))
-      const firstOpen = all.find(({ outcome }) => outcome === 'not_reached')
-      return all.filter((one) => one.outcome !== 'not_reached' || one.sequence === firstOpen?.sequence)
+        .flatMap((sequence) => outcomesAt(fault, sequence, stages.get(sequence)))
+      const firstOpen = all.find(({ isUnreached }) => isUnreached)
+      return all.filter((one) => one.isUnreached !== true || one.sequence === firstOpen?.sequence)
     }),
   )
-  return kills.length === 0 ? {} : { kills: kills.sort((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0)) }
+  return faults.sort((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0))
 }
 
-function outcomesAt(flag: string, times: number, sequence: number, stage: StageRecord | undefined): AskedKill[] {
-  const dead = stage === undefined ? [] : deadAt(stage)
-  const victims = (stage === undefined ? [] : figuredProcesses(stage))
-    .filter(({ agent }) => dead.includes(agent))
-    .flatMap(({ agent, killedBy = [] }) => killedBy.filter((one) => one === flag).map(() => agent))
+function outcomesAt(fault: CountedFault, sequence: number, stage: StageRecord | undefined): AskedFault[] {
+  const { kind, flag, times } = fault
+  const victims = stage === undefined ? [] : victimsOf(fault, stage)
 
-  const outcome = stage?.decision?.kind === 'release' ? 'missed' : 'not_reached'
-  const lacking = Array.from({ length: times - victims.length }, (): AskedKill => ({ flag, sequence, outcome }))
-  return [
-    ...[...new Set(victims)].map((agent): AskedKill => ({ flag, sequence, outcome: 'killed', agent })),
-    ...lacking,
-  ]
+  const isUnreached = stage?.decision?.kind !== 'release'
+  const lacking = Array.from({ length: times - victims.length }, () => ({ kind, flag, sequence, isUnreached }))
+  return [...[...new Set(victims)].map((agent) => ({ kind, flag, sequence, agent })), ...lacking]
+}
+
+/** Returns an agent's name for each time that it got this fault at the iteration's barrier. */
+function victimsOf({ kind, flag }: CountedFault, stage: StageRecord): string[] {
+  const dead = deadAt(stage)
+  return figuredProcesses(stage).flatMap(({ agent, killedBy = [], delayedBy = [] }) => {
+    const kills = dead.includes(agent) ? killedBy.map((one) => ({ kind: 'kill', flag: one })) : []
+    return [...kills, ...delayedBy].filter((one) => one.kind === kind && one.flag === flag).map(() => agent)
+  })
 }

@@ -31,12 +31,12 @@ import {
 import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
 import { sumOf } from '../reports/stage-result.ts'
 import { returnOf } from './absences.ts'
+import { delayedAt, killedAt } from './agent-faults.ts'
 import { whileAllWorked } from './all-working.ts'
 import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { actionsOf } from './command-results.ts'
 import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
-import { killedAt } from './agent-faults.ts'
 import { mergedStats } from './merged.ts'
 import { withOwnLinks } from './own-links.ts'
 import { putCheckIn } from './put-check.ts'
@@ -149,11 +149,13 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     missing,
     absent,
     ...killedAt(stage),
+    ...delayedAt(stage),
     excluded,
     ...returnedAt(decision),
     ...unseenIn(stage, planned),
     seconds,
     waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
+    ...(decision?.kind === 'release' && decision.waitedFor !== undefined && { waitedFor: decision.waitedFor }),
     startSpreadMs,
     ...(startSpreadErrorMs !== undefined && { startSpreadErrorMs }),
     outages,

@@ -66,11 +66,14 @@ const EXCLUSIONS = {
   unreachable: 'AGENT_UNREACHABLE',
 } as const
 
-function exclusionCause(one: Exclusion, killed: readonly string[]): Cause {
+function exclusionCause(one: Exclusion, { killed = [], delayed = [] }: Pick<Facts, 'killed' | 'delayed'>): Cause {
   const about = { agents: [one.name] }
   if (one.reason !== 'dead') return causeOf(EXCLUSIONS[one.reason], {}, about)
 
   if (killed.includes(one.name)) return causeOf('AGENT_LOST', { by: 'kill' }, about)
+
+  const silenced = delayed.find(({ agent, kind }) => agent === one.name && kind !== 'slow')
+  if (silenced !== undefined && one.hasEnded !== true) return causeOf('AGENT_LOST', { by: silenced.kind }, about)
 
   // Decisions before format 10 don't say what was known.
   const known = describeLoss(one)
@@ -79,7 +82,7 @@ function exclusionCause(one: Exclusion, killed: readonly string[]): Cause {
 
 function missingWork(
   { decision, agents }: StageRecord,
-  { missing, absent, partial, returned = [], killed = [] }: Facts,
+  { missing, absent, partial, returned = [], ...faults }: Facts,
 ): Cause[] {
   // The reason of an abort names the agents that caused it.
   const release = decision?.kind === 'release' ? decision : null
@@ -100,7 +103,7 @@ function missingWork(
   const stopped = partial.filter((name) => agents.some((one) => one.agent === name && one.partial && !one.result.soFar))
 
   return [
-    ...[...exclusions.values()].map((one) => exclusionCause(one, killed)),
+    ...[...exclusions.values()].map((one) => exclusionCause(one, faults)),
     causeOf(
       release?.policy === 'best_effort' ? 'MAY_HAVE_WORKED_ON' : 'MAY_HAVE_GONE_ON',
       {},

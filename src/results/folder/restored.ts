@@ -108,6 +108,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     openedAt,
     ...(line.lacksWitness && { lacksWitness: true }),
     waitedMs: line.waitedMs ?? 0,
+    ...(line.waitedFor !== undefined && { waitedFor: line.waitedFor }),
     startAt: line.startAt ?? 0,
   })
 }

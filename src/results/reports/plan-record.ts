@@ -16,6 +16,7 @@ import {
 } from '../../barrier/mod.ts'
 import { KIND_FILES, type Outline } from '../../criteria/mod.ts'
 import type { About } from '../../shared/about.ts'
+import type { FaultKind } from '../../shared/deeds.ts'
 import { compareNames } from '../../shared/names.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'
 import { type AgentStage, joinProcesses, processesOf } from './processes.ts'
@@ -97,6 +98,8 @@ export const decisionLineSchema = z.object({
   startAt: z.number().nullable(),
   /** From the first ready to the proposal, ms; null if no agent waited. */
   waitedMs: z.number().nullable().default(null),
+  /** From format 13 on: the agent that came last, if the others have waited for it. */
+  waitedFor: name.optional(),
   /** Of the start, from format 4 on: SHA-256 of the plan's file that reports read. */
   hash: z.string().max(64).optional(),
   /** Of the start, from format 7 on: the unique ID of the plan, and what `--resume` needs. */
@@ -114,7 +117,8 @@ export const decisionLineSchema = z.object({
 })
 export type DecisionLine = z.infer<typeof decisionLineSchema>
 
-export interface CountedKill extends ToldKill {
+export interface CountedFault extends ToldKill {
+  readonly kind: FaultKind
   /** How often one node has the flag. Two of `random@read` kill two agents. */
   readonly times: number
 }
@@ -132,8 +136,8 @@ export class PlanRecord {
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
   readonly #attemptOfMachine = new Map<string, number>()
-  /** By attempt, from 0: the values of `--kill` on any node, by their text. */
-  readonly killFlags = new Map<number, Map<string, CountedKill>>()
+  /** By attempt, from 0: the values of `--kill` and the like on any node, by their kind and text. */
+  readonly faultFlags = new Map<number, Map<string, CountedFault>>()
   readonly #stages: StageRecord[] = []
   readonly #names: Map<PeerId, string>
   #members: readonly string[]
@@ -238,13 +242,15 @@ export class PlanRecord {
     this.machines.set(agent, about)
   }
 
-  #noteKills(kills: readonly ToldKill[], sequence: number): void {
-    const attempt = this.#attemptOf(sequence)
-    const known = this.killFlags.get(attempt) ?? new Map<string, CountedKill>()
-    for (const [flag, same] of Map.groupBy(kills, (one) => one.flag)) {
-      known.set(flag, { flag, at: same[0]?.at ?? null, times: Math.max(same.length, known.get(flag)?.times ?? 0) })
+  #noteFaults({ kills = [], delays = [] }: ReportContent, sequence: number): void {
+    const faults = [...kills.map((one) => ({ ...one, kind: 'kill' as const })), ...delays]
+    if (faults.length === 0) return
+
+    const known = this.faultFlags.getOrInsert(this.#attemptOf(sequence), new Map())
+    for (const [key, same] of Map.groupBy(faults, ({ kind, flag }) => `${kind} ${flag}`)) {
+      const times = Math.max(same.length, known.get(key)?.times ?? 0)
+      for (const fault of same) known.set(key, { ...fault, times })
     }
-    this.killFlags.set(attempt, known)
   }
 
   #attemptOf(sequence: number): number {
@@ -264,7 +270,7 @@ export class PlanRecord {
       const report = this.decode({ agent, payload }, stage, read)
       const { result } = report
       this.#noteMachine(agent, report.about, sequence)
-      if (report.kills !== undefined) this.#noteKills(report.kills, sequence)
+      this.#noteFaults(report, sequence)
 
       const partial = isPartial(result)
       const samples = stage.hasActions || result.pauses?.length ? result.perf : undefined
@@ -460,6 +466,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     ...(decision.kind !== 'start' && decision.electedAt !== undefined && { electedAt: decision.electedAt }),
     startAt: decision.kind === 'abort' ? null : decision.startAt,
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
+    ...(decision.kind === 'release' && decision.waitedFor !== undefined && { waitedFor: decision.waitedFor }),
     ...(decision.kind === 'start' ? { hash: decision.spec.hash, ...notedIn(decision) } : {}),
     ...(decision.kind === 'abort'
       ? { reason: describeEnding(decision.ending), ending: decision.ending, ...unreportedIn(decision) }

@@ -3,8 +3,9 @@
 import { z } from 'zod'
 import { barrierLimits, encodedBytes, type PlanSpec, type StageReport } from '../../barrier/mod.ts'
 import { FORMAT } from '../../criteria/mod.ts'
-import type { Kill } from '../../plan/mod.ts'
+import type { AgentFault } from '../../plan/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
+import { DELAY_KINDS, type DelayKind } from '../../shared/deeds.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { IoError, orElse } from '../../shared/io-errors.ts'
 import { readDeflatedJson } from '../../shared/system/deflated-json.ts'
@@ -46,6 +47,10 @@ export interface ReportContent {
   readonly killedBy?: readonly string[] | undefined
   /** With `killedBy`, from format 12 on: when the process ends, in its own clock. */
   readonly killAt?: number | undefined
+  /** The values of `--slow`, `--freeze` and `--cut` on its node. */
+  readonly delays?: readonly (ToldKill & { readonly kind: DelayKind })[] | undefined
+  /** Those of them that this process gets as soon as it has handed over this report, with their lengths. */
+  readonly delayedBy?: readonly { readonly kind: DelayKind; readonly flag: string; readonly ms: number }[] | undefined
   /** Another agent that `--kill` has ended before it could report. No agent sends this: only the migration of an old report adds it. */
   readonly victim?: string | undefined
   /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
@@ -58,7 +63,7 @@ export interface ReportContent {
   readonly countsAfterAbort?: true | undefined
 }
 
-export type ToldKill = Pick<Kill, 'flag' | 'at'>
+export type ToldKill = Pick<AgentFault, 'flag' | 'at'>
 
 /** Unix time in ms by the agent's clock. */
 export interface Outage {
@@ -66,7 +71,9 @@ export interface Outage {
   readonly until: number
 }
 
-const killFlag = z.string().max(2000)
+const faultFlag = z.string().max(2000)
+const toldKill = z.object({ flag: faultFlag, at: z.number().or(z.literal('every')).nullable() })
+const kind = z.enum(DELAY_KINDS)
 
 const envelope = z.object({
   format: z.number().optional(),
@@ -80,8 +87,13 @@ const envelope = z.object({
   skipped: z.string().max(1000).optional(),
   ioRate: z.number().positive().optional(),
   outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
-  kills: z.array(z.object({ flag: killFlag, at: z.number().or(z.literal('every')).nullable() })).optional(),
-  killedBy: z.array(killFlag).min(1).optional(),
+  kills: z.array(toldKill).optional(),
+  delays: z.array(toldKill.extend({ kind })).optional(),
+  delayedBy: z
+    .array(z.object({ kind, flag: faultFlag, ms: z.number() }))
+    .min(1)
+    .optional(),
+  killedBy: z.array(faultFlag).min(1).optional(),
   killAt: z.number().optional(),
   commands: commandNewsSchema.shape.actions.optional(),
   isAdded: z.literal(true).optional(),
@@ -230,10 +242,10 @@ export function skippedIn(payload: string): string | undefined {
 }
 
 /**
- * Reads what the rules of a load curve need from a report: the agent's totals in its step, and the `--kill` flags that end it. Empty if the
+ * Reads what the rules of a load curve need from a report: the agent's totals in its step, and the faults that it gets. Empty if the
  * report can't be read.
  */
-export function stepIn(payload: string): Pick<ReportContent, 'load' | 'killedBy'> {
+export function stepIn(payload: string): Pick<ReportContent, 'load' | 'killedBy' | 'delayedBy'> {
   return ifReadable(openEnvelope, payload) ?? {}
 }
 

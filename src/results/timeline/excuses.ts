@@ -19,7 +19,7 @@ import { RATE_SHARE_MIN } from './missed-rates.ts'
 
 /** The agents whose loss the user asked for, as one iteration sees them. */
 export interface Losses {
-  /** `--kill` ended them, and they weren't back when it began. */
+  /** A planned fault took them out, and they weren't back when it began. */
   readonly killed: readonly string[]
   /** Nobody expects their work in it: those of `killed`, and those that its barrier lost and admitted again. */
   readonly excused: readonly string[]
@@ -43,20 +43,32 @@ export interface Circumstances extends Losses {
 }
 
 /**
- * Returns the agents whose loss the user asked for or allowed, as of the iteration `result`: those that `--kill` ended and that aren't
- * back, those whose work nobody expects in it, and those that came back within `rejoin` earlier. `eventful`: the iterations of the run that
- * have `killed` or `returned`, in order.
+ * Returns the agents whose loss the user asked for or allowed, as of the iteration `result`: those that a planned fault took out and that
+ * aren't back, those whose work nobody expects in it, and those that came back within `rejoin` earlier. `eventful`: the iterations of the run that
+ * have `killed`, `delayed` or `returned`, in order.
  */
 export function lossesIn(result: StageSummary, eventful: readonly StageSummary[]): Losses {
   const earlier = eventful.filter(({ sequence }) => sequence < result.sequence)
-  const gone = earlier.flatMap(({ killed = [] }, at) =>
-    killed.filter((name) => !earlier.slice(at).some(({ returned }) => returned?.includes(name))),
+  const gone = earlier.flatMap((stage, at) =>
+    takenOutIn(stage).filter((name) => !earlier.slice(at).some(({ returned }) => returned?.includes(name))),
   )
-  const killed = [...gone, ...(result.killed ?? [])]
+  const killed = [...gone, ...takenOutIn(result)]
 
   // An iteration in which nobody has worked shows nothing.
   const back = result.agents.length === 0 ? [] : backInTime(result)
   return { killed, excused: [...new Set([...killed, ...back])], restarted: earlier.flatMap(backInTime) }
+}
+
+/**
+ * Returns the agents that a planned fault has taken out at an iteration's barrier. Only `majority` is sure to stop an agent that lives on:
+ * under `best_effort`, it may go on alone, and load the storage.
+ */
+export function takenOutIn({ killed = [], delayed = [], excluded, policy }: StageSummary): string[] {
+  const isDelayed = (name: string): boolean => policy === 'majority' && delayed.some(({ agent }) => agent === name)
+  const dropped = excluded.filter(
+    ({ name, reason, hasEnded }) => isDelayed(name) && reason !== 'failed' && hasEnded !== true,
+  )
+  return [...new Set([...killed, ...dropped.map(({ name }) => name)])]
 }
 
 /**

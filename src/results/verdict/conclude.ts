@@ -74,7 +74,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
   const stages = run.stages.map((stage) => ({ ...stage }))
   const whole: Run = {
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
-    losses: stages.filter(({ killed, returned }) => killed !== undefined || returned !== undefined),
+    losses: stages.filter(({ killed, delayed, returned }) => (killed ?? delayed ?? returned) !== undefined),
     hostCauses: hostCausesIn(run),
     planned: run.outline.stages,
     targets: run.outline.targets ?? [],

@@ -3,7 +3,7 @@
 import { describeEnding } from '../../barrier/mod.ts'
 import { FORMAT, type RunSummary } from '../../criteria/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
-import { killsOf } from '../figures/agent-faults.ts'
+import { faultsOf } from '../figures/agent-faults.ts'
 import { storageOf } from '../figures/target-storage.ts'
 import { mayStillWorkIn } from '../figures/unconfirmed.ts'
 import { attemptsBefore, noteOf } from '../reports/plan-note.ts'
@@ -41,7 +41,7 @@ export function summaryOf(record: PlanRecord, runId: string, end: End): RunSumma
     agents,
     ...absencesOf(record.lines, record.stages, stages, resumed),
     ...(resumed.length > 0 && { resumed }),
-    ...killsOf(record),
+    ...faultsOf(record),
     ...(status === 'aborted' && mayStillWorkIn(record, stopped)),
     ...eventsIn(record),
     stages,

@@ -114,6 +114,7 @@ describe('a gossip topic', () => {
       onRefused: (reason) => refused.push(reason),
       knows: (_, incarnation) => incarnation === 'known',
       guardOf: () => guard,
+      isCut: () => false,
     })
     const say = (number: number, incarnation = 'known', from = author) => {
       const data = encode({ type: 'progress', run: 'r1', incarnation, number, data: number })

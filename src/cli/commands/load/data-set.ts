@@ -1,5 +1,6 @@
 /** `--data`: where the objects of a line are in its data set, and how that set is deleted. Pure. */
 
+import { NO_FAULTS } from '../../../shared/deeds.ts'
 import { parseCount, shortSizeText } from '../../../shared/quantities.ts'
 import { sha256 } from '../../../shared/sha256.ts'
 import { KEPT_START, PER_AGENT_END } from '../../../work/objects/data-sets.ts'
@@ -58,7 +59,7 @@ export function lineToDeleteData(line: LoadLine): LoadLine {
     ...withoutFlags(LOAD_FLAGS),
     phases: [],
     deleteData: true,
-    kill: [],
+    ...NO_FAULTS,
     backAfter: null,
     concurrency: highest > USUAL_DEPTH ? [highest] : null,
     label: null,

@@ -6,6 +6,7 @@ import type { Shares } from '../../../plan/kinds/mod.ts'
 import { localPeerNames, type Plan, withAgents } from '../../../plan/mod.ts'
 import { wantedAgents } from '../../../plan/wanted.ts'
 import { sharesOf } from '../../../plan/work-shares.ts'
+import { NO_FAULTS } from '../../../shared/deeds.ts'
 import { formatBytes, formatCount, plural, withoutZeros } from '../../../shared/format.ts'
 import { isFull, isUnsupported } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
@@ -355,7 +356,7 @@ function readingAgain(line: LoadLine, targets: Targets, folder: string): LoadLin
     existing: true,
     beside: null,
     noCleanup: false,
-    kill: [],
+    ...NO_FAULTS,
     backAfter: null,
     size: null,
     count: null,

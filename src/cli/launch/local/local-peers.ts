@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { makeFolder } from '../../../results/mod.ts'
+import { faultFlagsIn } from '../../../shared/deeds.ts'
 import { inputError } from '../../../shared/errors.ts'
 import { EXIT_TERMINATED } from '../../../shared/exit-codes.ts'
 import { orElse } from '../../../shared/io-errors.ts'
@@ -233,7 +234,7 @@ export class LocalPeers {
       insecure: command.insecure,
       proxy: command.proxy,
       vmIdentity: command.vmIdentity,
-      kill: command.kill,
+      ...faultFlagsIn(command),
       results: 'reports',
       ...(task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }),
     })

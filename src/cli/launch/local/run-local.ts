@@ -10,6 +10,7 @@ import type { Mesh } from '../../../mesh/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import { localPeerNames, type Plan, severalAgents, withAgents } from '../../../plan/mod.ts'
 import { agentFolder, OWN_FILES } from '../../../results/mod.ts'
+import { firstFaultIn, hasFaults } from '../../../shared/deeds.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
@@ -69,14 +70,14 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
 type Planned = Pick<LocalRun, 'command' | 'plan'>
 
 function namesFor({ command, plan }: Planned): string[] {
-  return localPeerNames(plan, command.agents ?? (command.kill.length > 0 ? severalAgents(plan) : null))
+  return localPeerNames(plan, command.agents ?? (hasFaults(command) ? severalAgents(plan) : null))
 }
 
 /** Says why there are `count` agents, as the end of a sentence. Empty for one agent, and if the user has typed the number. */
 function reasonFor({ command, plan: { neededAgents } }: Planned, count: number): string {
   if (count < 2 || command.agents === count) return ''
   const isOfPlan = neededAgents !== null && (neededAgents.isExact || neededAgents.count === count)
-  return `, because ${isOfPlan ? neededAgents.why : '--kill needs a majority that survives'}`
+  return `, because ${isOfPlan ? neededAgents.why : `--${firstFaultIn(command)} needs a majority that survives`}`
 }
 
 /** The first line. Users expect one agent and one load, so it says why there are more, and what the storage gets. */

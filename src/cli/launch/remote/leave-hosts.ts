@@ -146,10 +146,12 @@ async function twice(step: () => Promise<void>): Promise<void> {
   await step().catch(step)
 }
 
-/** The decision logs of all hosts may be large, so only a run with `--kill` fetches them, to compare them. */
+/** The decision logs of all hosts may be large, so only a run with planned faults fetches them, to compare them. */
 async function fetchOwnFiles(at: PeerFolder, dir: string, { end }: Leaving): Promise<void> {
   const decisions =
-    end?.summary?.kills === undefined ? [] : ['results/*/former-*/decisions.jsonl', 'results/*/decisions.jsonl']
+    (end?.summary?.kills ?? end?.summary?.delays) === undefined
+      ? []
+      : ['results/*/former-*/decisions.jsonl', 'results/*/decisions.jsonl']
   const [placeOfOwn, nextPlace] = [placeIn(dir, at), placesOfDecisions(dir, at.name)]
   await fetchFiles(at, [...ownFilesOf(at), ...decisions], (file) =>
     file.endsWith('/decisions.jsonl') ? nextPlace() : placeOfOwn(file),

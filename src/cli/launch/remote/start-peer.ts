@@ -2,6 +2,7 @@
 
 import { kinds } from '../../../plan/kinds/mod.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
+import { type FaultKind, faultFlagsIn } from '../../../shared/deeds.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
@@ -13,7 +14,10 @@ import { type PeerInput, RemotePeer } from './remote-peer.ts'
 /** What all peers of a run get. */
 export interface PeerSettings extends PeerInput {
   readonly runId: string
-  readonly command: Pick<Options<'run'>, 'port' | 'kill' | 'allow' | 'endpoint' | 'insecure' | 'proxy' | 'vmIdentity'>
+  readonly command: Pick<
+    Options<'run'>,
+    'port' | FaultKind | 'allow' | 'endpoint' | 'insecure' | 'proxy' | 'vmIdentity'
+  >
   readonly plan: Plan
 }
 
@@ -27,7 +31,7 @@ interface OnePeer {
 export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, others }: OnePeer): RemotePeer {
   const { host, name, facts } = ready
   const { runId, plan } = settings
-  const { port, kill, allow, endpoint, insecure, proxy, vmIdentity } = settings.command
+  const { port, allow, endpoint, insecure, proxy, vmIdentity } = settings.command
   const named = others.flatMap((ips) => ips.slice(0, 1))
   const options = nodeArguments({
     runId,
@@ -39,7 +43,7 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
     join: named.map((ip) => multiaddrOf(ip, port)),
     allow,
     allowPlan: plan.hash,
-    kill,
+    ...faultFlagsIn(settings.command),
     once: true,
     endpoint,
     insecure,

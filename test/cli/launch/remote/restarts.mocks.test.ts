@@ -14,6 +14,7 @@ import { needsOf, startPeer } from '../../../../src/cli/launch/remote/start-peer
 import { newAftermath, quitBy } from '../../../../src/cli/session/session-end.ts'
 import type { PeerInfo } from '../../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
+import { NO_FAULTS } from '../../../../src/shared/deeds.ts'
 import { FakeHost, FakeLauncher, TARGETS } from '../fake-launcher.ts'
 
 vi.mock('../../../../src/cli/launch/remote/program.ts', async (real) => ({
@@ -41,6 +42,7 @@ barrier: { type: majority, rejoin: 1m }
 stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 }] }]`)
   const command = {
     port: 1,
+    ...NO_FAULTS,
     kill: ['leader@1'],
     allow: [],
     endpoint: null,

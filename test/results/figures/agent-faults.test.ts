@@ -24,7 +24,7 @@ function summaryWith(
   ]
   const { outline } = parsePlan(yaml)
   const kills = Object.fromEntries(
-    Object.entries(flags).map(([name, own]) => [name, own.map((flag) => readFault(flag, outline, AGENTS))]),
+    Object.entries(flags).map(([name, own]) => [name, own.map((flag) => readFault('kill', flag, outline, AGENTS))]),
   )
   const { start, decisions } = madeUpRun({ agents: AGENTS, kills, yaml, stages })
   const results = new ResultsSoFar('made-up', start)

@@ -64,8 +64,8 @@ it('a resume refuses a barrier that it has passed, and takes every for the other
 
 it('an agent called random and a stage called every come first', () => {
   const { outline } = parsePlan(stagesOf('x', 'every'))
-  expect(readFault('random@every', outline, ['random'])).toMatchObject({ who: { name: 'random' }, at: 2 })
-  expect(readFault('random@every', parsePlan(LISTED).outline, FIVE)).toMatchObject({
+  expect(readFault('kill', 'random@every', outline, ['random'])).toMatchObject({ who: { name: 'random' }, at: 2 })
+  expect(readFault('kill', 'random@every', parsePlan(LISTED).outline, FIVE)).toMatchObject({
     who: 'random',
     at: 'every',
   })
@@ -73,7 +73,7 @@ it('an agent called random and a stage called every come first', () => {
 
 it('random draws among the members that no other flag names, and another one each time', () => {
   const { outline } = parsePlan(LISTED)
-  const kills = ['random@x', 'leader@x', 'random@x', 'b@y'].map((flag) => readFault(flag, outline, FIVE))
+  const kills = ['random@x', 'leader@x', 'random@x', 'b@y'].map((flag) => readFault('kill', flag, outline, FIVE))
   const members = FIVE.map((name) => ({ name }))
   const draws = Array.from({ length: 100 }, (_, startAt) =>
     victimsOf(kills, { sequence: 0, leader: 'a', startAt, members }).join(' ').trim(),
