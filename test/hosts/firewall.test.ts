@@ -14,18 +14,11 @@ const stageOf = (name: string, duration: string) => ({
   duration,
   workload: [{ op: 'put', size: 1 }],
 })
-/** The first barrier falls into the outage. */
-const PLAN = {
-  target: 'null://x/',
-  concurrency: 1,
-  io_rate: 5,
-  stages: [stageOf('first', '5s'), stageOf('second', '1s')],
-}
 
 const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
 
-/** Resolves when the load runs. The command is on another host than the victim. */
-async function begin(network: HostNetwork, cluster: Cluster, who: 'leader' | 'follower') {
+/** Resolves when the load runs. The command is on another host than the victim. By default, the first barrier falls into the outage. */
+async function begin(network: HostNetwork, cluster: Cluster, who: 'leader' | 'follower', duration = '5s') {
   for (const host of network.hosts) cluster.start(host.name, { ...on(host), args: MESH })
   await cluster.met()
 
@@ -33,7 +26,9 @@ async function begin(network: HostNetwork, cluster: Cluster, who: 'leader' | 'fo
   const others = network.hosts.filter((host) => host !== victim)
   const home = others[0] as Host
   const args = ['--peer', `${home.address}:${PORT}`, '--agents', `${network.hosts.length}`]
-  const submitter = await cluster.submit(JSON.stringify(PLAN), args, on(home))
+  const stages = [stageOf('first', duration), stageOf('second', '1s')]
+  const plan = { target: 'null://x/', concurrency: 1, io_rate: 5, stages }
+  const submitter = await cluster.submit(JSON.stringify(plan), args, on(home))
   await cluster.until('all work', () => cluster.of('stage.started').length === network.hosts.length)
   return { victim, others, submitter }
 }
@@ -67,7 +62,7 @@ describe.skipIf(whyNoNamespaces() !== null)('under all_or_nothing', { timeout: 1
   it('a crash that only shows as refused connections aborts after 20 s, and is not called a death', async () => {
     await using network = HostNetwork.create({ hosts: 3 })
     await using cluster = await Cluster.create()
-    const { victim, submitter } = await begin(network, cluster, 'follower')
+    const { victim, submitter } = await begin(network, cluster, 'follower', '5m')
 
     const killedAt = performance.now()
     await cluster.kill(victim.name)
