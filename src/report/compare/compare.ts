@@ -60,7 +60,7 @@ export function compareMany(
     ...(isAlone ? ['only one run has measured, so there is nothing to compare'] : []),
     ...unjudgedOf(steps, sides, names),
   ]
-  const alarms = failAbove === null ? [] : alarmsIn(grid, sides, failAbove)
+  const alarms = failAbove === null ? [] : alarmsIn(grid, sides, names, failAbove)
   const judgement = failAbove === null ? null : judgementOf(alarms, unjudged, failAbove)
 
   const followed = sides.isOverTime ? followedRows(grid, runs) : null

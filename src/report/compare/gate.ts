@@ -1,6 +1,7 @@
 /** Applies `--fail-above` to the rows of a comparison: the one place that says which change fails it. Pure. */
 
 import { metricOf } from '../../criteria/mod.ts'
+import type { RunNames } from './caveats.ts'
 import { type Decided, differenceOf, exceedsNoise, includesZero, isHalvedRate, sampleOf } from './difference.ts'
 import { type History, historyOf } from './history.ts'
 import { type Grid, type GridRow, isJudged, nameOfMetric } from './rows.ts'
@@ -30,8 +31,8 @@ const BY_GRAVITY = Object.keys(OUTCOMES)
 type Ends = readonly [before: readonly MeasuredRun[], after: readonly MeasuredRun[]]
 
 /** Returns the rows that are worse by more than `limit` (0.1 for 10 %) or may be so, the gravest first. */
-export function alarmsIn({ rows }: Grid, sides: Sides, limit: number): Alarm[] {
-  return rows.flatMap((row) => alarmOf(row, sides, limit) ?? []).sort(byGravity)
+export function alarmsIn({ rows }: Grid, sides: Sides, names: RunNames, limit: number): Alarm[] {
+  return rows.flatMap((row) => alarmOf(row, sides, names, limit) ?? []).sort(byGravity)
 }
 
 /** Returns the result of `--fail-above`. A comparison that couldn't be made never passes. `unjudged`: why that is so. */
@@ -55,7 +56,7 @@ function byGravity(a: Pick<Alarm, 'verdict'>, b: Pick<Alarm, 'verdict'>): number
   return BY_GRAVITY.indexOf(a.verdict) - BY_GRAVITY.indexOf(b.verdict)
 }
 
-function alarmOf(row: GridRow, sides: Sides, limit: number): Alarm | null {
+function alarmOf(row: GridRow, sides: Sides, names: RunNames, limit: number): Alarm | null {
   const ends = endsOf(row, sides)
   const [base, other] = ends.map((runs) => sampleOf(row, runs))
   if (!base || !other || !isJudged(row, ends.flat())) return null
@@ -63,23 +64,33 @@ function alarmOf(row: GridRow, sides: Sides, limit: number): Alarm | null {
   const { change, interval, source, noise, mayBeOfFormat, verdict } = gravestOf(row, ends, row.history, limit)
   const figures = { row, change, interval, ...(noise !== null && { noise }), ...(mayBeOfFormat && { mayBeOfFormat }) }
   const disturbed = (runs: readonly MeasuredRun[]): Alarm | null => {
-    const interference = runs.map((run) => row.step.inRuns.get(run)?.interference).findLast(Boolean)
-    return interference ? { ...figures, verdict: 'disturbed', interference } : null
+    const interference = interferenceOf(row, runs, names)
+    return interference.length > 0 ? { ...figures, verdict: 'disturbed', interference } : null
   }
+  const hasFewOps = base.hasFewOps || other.hasFewOps
 
   // A disturbed baseline hides any loss. The baseline of a history has only calm runs.
-  if (base.isDisturbed && !row.history?.scatter) return disturbed(ends[0])
+  if (base.isDisturbed && !row.history?.scatter) return disturbed(ends.flat())
   if (other.isDisturbed && verdict !== null) return disturbed(ends[1])
-  // If only one calm run is left on each side, nothing shows how much the runs of the groups vary.
-  const thinnedOut = source === 'seconds' ? disturbed(ends.flat()) : null
-  if (verdict === 'worse' && thinnedOut !== null) return thinnedOut
-  if (verdict === 'worse' || verdict === 'unsteady')
-    return { ...figures, verdict: base.hasFewOps || other.hasFewOps ? 'few_operations' : verdict }
+
+  if (verdict === 'worse' || verdict === 'unsteady') {
+    // If only one calm run is left on each side, nothing shows how much the runs of the groups vary.
+    const ofThinGroups = source === 'seconds' ? disturbed(ends.flat()) : null
+    return ofThinGroups ?? { ...figures, verdict: hasFewOps ? 'few_operations' : verdict }
+  }
 
   // The figures leave disturbed runs out. If these show a loss, the few calm ones don't disprove it.
   const ofLeftOut = disturbed([...sides.history, ...ends.flat()])
   if (ofLeftOut !== null && failsWithAllRuns(row, ends, sides, limit)) return ofLeftOut
-  return verdict === null ? null : { ...figures, verdict }
+  return verdict === null || hasFewOps ? null : { ...figures, verdict }
+}
+
+/** Says how the client was disturbed in each of these runs: "in B, agent-1 was stalled for 9 s". */
+function interferenceOf({ step }: Figure, runs: readonly MeasuredRun[], names: RunNames): string[] {
+  return [...new Set(runs)].flatMap((run) => {
+    const text = step.inRuns.get(run)?.interference
+    return text ? `in ${names.get(run)?.column}, ${text}` : []
+  })
 }
 
 /** Each run of a shell loop has only some loads, so the ends of a history are the first and the last run that have the figure. */

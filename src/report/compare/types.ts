@@ -146,8 +146,8 @@ export interface JudgedChange extends Pick<TableRow, 'stage' | 'op' | 'name'>, P
   readonly noise?: number
   /** The runs counted in different ways, which may explain or hide any change. */
   readonly mayBeOfFormat?: true
-  /** Only if `disturbed`: "agent-1 was stalled for 9 s". */
-  readonly interference?: string
+  /** Only if `disturbed`, for each such run: "in B, agent-1 was stalled for 9 s". */
+  readonly interference?: readonly string[]
 }
 
 export interface Trend {

@@ -2,10 +2,11 @@
 
 import { describe, expect, it } from 'vitest'
 import { compareMany, comparisonInMarkdown, comparisonInTerminal, shownComparison } from '../../../src/report/mod.ts'
+import { sweepsOfRun } from '../../../src/report/study/sweeps.ts'
 import { gets, summaryOf } from '../../results/runs.ts'
 import { Prng } from '../../sim/prng.ts'
 import { disturbedRuns, exitsOf, LAYOUTS, slowerRuns } from './disturbed.ts'
-import { type Generated, loggedRun, ONE_STAGE } from './generated.ts'
+import { type Generated, loggedRun, ONE_STAGE, SWEEP } from './generated.ts'
 import { compareRuns } from './two-runs.ts'
 
 const GATE = { failAbove: 0.1 }
@@ -77,9 +78,22 @@ it('names the client in the first and the last sentence, also without a gate', (
   const runs = [run(100), run(26, STALLED)]
   const lines = comparisonInTerminal(compareMany(runs, GATE)).split('\n')
 
-  expect(lines[0]).toBe("Couldn't measure the storage: the client was disturbed (a was stalled for 9 s).")
+  expect(lines[0]).toBe("Couldn't measure the storage: the client was disturbed (in B, a was stalled for 9 s).")
   expect(lines.at(-1)).toBe(lines[0])
   expect(compareMany(runs).trend.text).toMatch(/^Slower .*; the client was disturbed in "B"\.$/)
+})
+
+it('names each run that must be repeated', () => {
+  const { judgement } = compareMany([run(90, { busy: Array(10).fill(1) }), run(26, STALLED)], GATE)
+  expect(judgement?.changes[0]?.interference).toEqual([
+    'in A, other programs took 90 % of the CPU time of a',
+    'in B, a was stalled for 9 s',
+  ])
+})
+
+it("doesn't quote a p99 of too few operations that may be worse by chance", () => {
+  const comparison = compareRuns(summaryOf(ONE_STAGE, [gets(40, 1)]), summaryOf(ONE_STAGE, [gets(40, 3)]), GATE)
+  expect(comparison.judgement?.changes).toEqual([])
 })
 
 it('says which run the figures of a group leave out', () => {
@@ -103,4 +117,11 @@ it('withholds a p99 of too few operations from people, and lets no loss in it pa
   expect(comparisonInTerminal(comparison) + comparisonInMarkdown(comparison)).not.toMatch(/777|600 %/)
   const { x, lines } = shownComparison(comparison).percentiles[0] ?? {}
   expect(lines?.[1]?.points.map((point) => x?.labels?.[point.x])).toEqual(['p50', 'p90', 'p95', 'max'])
+})
+
+it('draws no p99 of too few operations in a sweep, of one run or of a comparison', () => {
+  const summary = summaryOf(SWEEP, [gets(40), gets(99), gets(100)])
+
+  for (const [sweep] of [sweepsOfRun(summary), compareRuns(summary, summary).drawn.sweeps])
+    expect(sweep?.points.slice(0, 3).map(({ figures }) => 'p99' in figures)).toEqual([false, false, true])
 })

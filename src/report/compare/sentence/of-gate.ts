@@ -20,7 +20,7 @@ export function gateSentence(alarms: readonly Alarm[], judgement: Judgement, sid
     tone: 'warning',
   })
   if (verdict === 'disturbed')
-    return unmeasured('the client was disturbed', `the client was disturbed (${interference})`)
+    return unmeasured('the client was disturbed', `the client was disturbed (${interference?.at(-1)})`)
   if (verdict === 'unsteady') return unmeasured('a rate varies too much', `${figureText(row)} varies too much`)
   if (verdict === 'few_operations')
     return unmeasured('there are too few operations', `there are too few operations for ${figureText(row)}`)

@@ -137,7 +137,7 @@ function judgedLists({ limit, changes, unjudged = [] }: Judgement): ShownCompari
 
   const titles: Readonly<Record<ChangeVerdict, string>> = {
     worse: `Worse by more than ${share}:`,
-    disturbed: "Couldn't measure, because the client was disturbed. Repeat that run on an idle client:",
+    disturbed: "Couldn't measure, because the client was disturbed. Repeat these runs on an idle client:",
     unsteady: "Couldn't measure, because a rate has halved but varies too much to be sure. Repeat the runs:",
     few_operations: "Couldn't measure, because a percentile looks worse but has too few operations. Run longer:",
     noise: `These may be worse by more than ${share}, but pass, because equal runs vary as much:`,
@@ -149,16 +149,16 @@ function judgedLists({ limit, changes, unjudged = [] }: Judgement): ShownCompari
       : titles[verdict],
   )
   return [
-    ...[...lists].map(([title, own]) => ({ title, items: [...new Set(own.map(judgedText))] })),
+    ...[...lists].map(([title, own]) => ({ title, items: [...new Set(own.flatMap(judgedLines))] })),
     ...(unjudged.length === 0 ? [] : [{ title: 'Not judged, so the comparison fails:', items: unjudged }]),
   ]
 }
 
 /** Like a cell of the table, it only gives the interval of a change that may be chance. */
-function judgedText({ stage, op, name, change, interval, verdict, interference }: JudgedChange): string {
-  if (interference !== undefined) return `${stage}: ${interference}`
+function judgedLines({ stage, op, name, change, interval, verdict, interference }: JudgedChange): string[] {
+  if (interference !== undefined) return interference.map((text) => `${stage}: ${text}`)
 
   const figure = `${stage}, ${op}: ${name}`
-  if (verdict === 'few_operations') return figure
-  return `${figure} ${interval !== null && includesZero(interval) ? intervalText(interval) : changeText(change)}`
+  if (verdict === 'few_operations') return [figure]
+  return [`${figure} ${interval !== null && includesZero(interval) ? intervalText(interval) : changeText(change)}`]
 }
