@@ -100,6 +100,7 @@ const measured = {
       'fraction of the time that lanes waited for Paceline to issue their next operation; not part of any latency',
     ),
   syncMs: number.optional().describe('with `sync: end`, the mean time that a lane waited for its last sync'),
+  openingMs: number.optional().describe('the mean time that a lane spent opening or creating files'),
   laneOpsMin: number.optional().describe('lowest and highest number of operations of any lane'),
   laneOpsMax: number.optional().describe('lowest and highest number of operations of any lane'),
   lagMs: number.optional().describe('longest delay of an operation after its intended start'),

@@ -14,6 +14,7 @@ interface Row {
   readonly bytes?: number
   readonly firstByteMs?: number
   readonly syncMs?: number
+  readonly openingMs?: number
 }
 
 /** One lane is busy for 8 s: with 8 operations, and with its last sync. */
@@ -31,6 +32,7 @@ function linesOf({ op = 'get', bytes = 2 ** 20, firstByteMs, ...times }: Row): s
 
 it.each<[Row, string]>([
   [{ op: 'put', syncMs: 7000 }, 'the last sync (7.00 s, 88 %)'],
+  [{ openingMs: 6000 }, 'opening files (750 ms of each operation, 75 %)'],
   [{ firstByteMs: 900 }, 'waiting for the first byte (900 ms of each operation, 90 %)'],
 ])('names the step that took most of the time: %j', (row, words) => {
   expect(linesOf(row)).toEqual([`Most of the time: ${words}.`])
@@ -38,6 +40,7 @@ it.each<[Row, string]>([
 
 it.each<Row>([
   { op: 'put', syncMs: 3000 },
+  { openingMs: 3000 },
   { firstByteMs: 400 },
   { firstByteMs: 990, bytes: 4096 },
   { op: 'put', firstByteMs: 990 },

@@ -14,6 +14,11 @@ enum { MODE = 0666 };
 
 int open_in(int folder, const char *name, int flags) { return call(SYS_openat, folder, (long)name, flags | OPENS_SAFELY, MODE, 0); }
 
+void note_opening(Files *io, double from) {
+  Marks *m = io->marks;
+  if (from >= m->measured_from) SET(m->opening_ms, GET_NOW(m->opening_ms) + ms_since(io->origin) - from);
+}
+
 int64_t close_file(int fd) {
   int64_t failed = call_once(SYS_close, fd, 0, 0, 0, 0);
   return failed == -EINTR ? 0 : failed;

@@ -39,6 +39,8 @@ typedef struct {
 } Files;
 
 int open_in(int folder, const char *name, int flags);
+/** Counts the time since `from` as spent on opening a file, unless that was in the warm-up. */
+void note_opening(Files *io, double from);
 /** The file is closed even if a signal interrupted this. */
 int64_t close_file(int fd);
 /** A system call. `is_long`: it works on so much data that it may take minutes. */

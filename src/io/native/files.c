@@ -105,6 +105,7 @@ static int64_t read_all(Files *io, Request *r, int fd, int unit, uint64_t offset
 
 static int64_t get(Files *io, Request *r, const char *name) {
   int fd = open_as(r, name, O_RDONLY);
+  note_opening(io, r->begun);
   if (fd < 0) return fd;
   bool direct = r->flags & DIRECT;
   int64_t size = r->size, done = 0;
@@ -410,6 +411,7 @@ __attribute__((noinline, cold)) static bool gets_lease(Files *io) {
 
 static int64_t put(Files *io, Request *r, const char *name) {
   int64_t fd = open_to_put(io, r, name);
+  note_opening(io, r->begun);
   if (fd < 0) return fd;
   int64_t failed = write_file(io, r, fd);
   bool is_much = r->size > PROGRESS_BYTES;

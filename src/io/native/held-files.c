@@ -92,18 +92,25 @@ static int64_t open_file(Files *io, File *f, const Request *r, const char *name)
   return 0;
 }
 
-__attribute__((noinline)) static int64_t replace_file(Files *io, File *f, const Request *r, const char *name) {
-  if (f->shared) give_file_back(io->job, f, false);
-  int64_t failed = release_file(io, f);
-  if (failed) return failed;
-  if (!io->job || r->owner == 0) return open_file(io, f, r, name);
-
+static int64_t open_for_job(Files *io, File *f, const Request *r, const char *name) {
+  int64_t failed = 0;
   lock_word(&io->job->opening);
   if (!borrow_file(io->job, r, f)) {
     failed = open_file(io, f, r, name);
     if (!failed) share_file(io->job, f);
   }
   unlock_word(&io->job->opening);
+  return failed;
+}
+
+__attribute__((noinline)) static int64_t replace_file(Files *io, File *f, const Request *r, const char *name) {
+  if (f->shared) give_file_back(io->job, f, false);
+  int64_t failed = release_file(io, f);
+  if (failed) return failed;
+
+  double from = ms_since(io->origin);
+  failed = !io->job || r->owner == 0 ? open_file(io, f, r, name) : open_for_job(io, f, r, name);
+  note_opening(io, from);
   return failed;
 }
 

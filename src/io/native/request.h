@@ -105,7 +105,8 @@ typedef struct {
   _Atomic uint32_t head; char pad1[60]; // scripted requests written
   _Atomic uint32_t tail;                // scripted requests finished
   _Atomic double lease;                 // from this time on, requests wait for a new lease. Each request reads this cache line anyway
-  _Atomic double due; char pad2[40];    // `start` of the request in progress. It is set before `busy`
+  _Atomic double due;                   // `start` of the request in progress. It is set before `busy`
+  _Atomic double opening_ms; char pad2[32]; // the measured time in which the lane has opened or created files
   _Atomic uint32_t halt;
   _Atomic uint32_t stop;    // 1: no further request begins, and long ones end early
   uint32_t calls, closed;   // only for workers in place of these threads, see queue-workers.ts

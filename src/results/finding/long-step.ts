@@ -6,7 +6,7 @@ import type { LongStep, Step } from './types.ts'
 
 const MOST = 0.5
 
-/** Returns the step that took over half of the time in which the lanes worked, in all runs together. Null if none did. */
+/** Returns the step that took over half of the lanes' time, in all runs together. Null if none did. */
 export function longStepIn({ results }: Step): LongStep | null {
   // The lanes' times are those of all loads together, and each load has its own row.
   if (results.some(({ loads = [] }) => loads.length > 1)) return null
@@ -15,17 +15,18 @@ export function longStepIn({ results }: Step): LongStep | null {
   const ofLanes = (usOf: (agent: StageSummary['agents'][number]) => number): number =>
     sum(agents, (agent) => (agent.lanes ?? 0) * usOf(agent))
 
-  const workedUs = ofLanes(({ seconds, busyShare = 0 }) => 1e6 * seconds * busyShare)
+  const wholeUs = ofLanes(({ seconds }) => 1e6 * seconds)
   const operations = sum(results, ({ ops }) => sum(ops, ({ count }) => count))
   const all = [
     { step: 'last_sync', us: ofLanes(({ syncMs = 0 }) => 1000 * syncMs), times: ofLanes(() => 1) },
+    { step: 'opening', us: ofLanes(({ openingMs = 0 }) => 1000 * openingMs), times: operations },
     { step: 'first_byte', us: sum(results, firstBytesUs), times: operations },
   ] as const
 
-  const long = all.find(({ us }) => workedUs > 0 && us > MOST * workedUs)
+  const long = all.find(({ us }) => wholeUs > 0 && us > MOST * wholeUs)
   return long === undefined
     ? null
-    : { step: long.step, us: long.us / long.times, share: Math.min(1, long.us / workedUs) }
+    : { step: long.step, us: long.us / long.times, share: Math.min(1, long.us / wholeUs) }
 }
 
 /** The answer to a put, or to a small get, comes all at once. So its first byte says nothing. */

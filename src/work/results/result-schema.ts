@@ -82,6 +82,8 @@ const measuring = z.object({
   turnShare: share.exactOptional(),
   /** How long a lane has waited for its last sync, on average, ms. Only with `sync: end`. */
   syncMs: amount.exactOptional(),
+  /** How long a lane has opened or created files, on average, ms. */
+  openingMs: amount.exactOptional(),
   /** Operations of the slowest and of the fastest lane. */
   laneOpsMin: count,
   laneOpsMax: count,

@@ -128,6 +128,7 @@ export function laneUsageOf(
   | 'busyShare'
   | 'turnShare'
   | 'syncMs'
+  | 'openingMs'
   | 'laneOpsMin'
   | 'laneOpsMax'
   | 'lagMs'
@@ -138,6 +139,7 @@ export function laneUsageOf(
   const total = seconds * boards.length
   const idle = Math.min(total, headSum(boards, HEAD.IDLE_MS) / 1000)
   const syncMs = headSum(boards, HEAD.SYNC_MS)
+  const openingMs = headSum(boards, HEAD.OPENING_MS)
   const ops = boards.map((board) => totalsOf([board]).ops)
   const hungMs = Math.min(...boards.map(({ head }) => head[HEAD.LATE_MS] ?? 0))
   const firstDone = boards.map((board) => {
@@ -149,7 +151,8 @@ export function laneUsageOf(
     lanes: boards.length,
     busyShare: total > 0 ? Math.min(1, (busyNs(boards) / 1e9 + syncMs / 1000) / total) : 0,
     turnShare: total > 0 ? idle / total : 0,
-    ...(syncMs > 0 && { syncMs: syncMs / boards.length }),
+    ...(syncMs > 0 && { syncMs: Number((syncMs / boards.length).toPrecision(4)) }),
+    ...(openingMs > 0 && { openingMs: Number((openingMs / boards.length).toPrecision(4)) }),
     laneOpsMin: Math.min(...ops),
     laneOpsMax: Math.max(...ops),
     lagMs: Math.max(0, ...boards.map(({ head }) => head[HEAD.LAG_MS] ?? 0)),

@@ -151,11 +151,13 @@ export const HEAD = {
   THROTTLED_ANSWERS: 46,
   /** Summed over all lanes: bytes in the written pieces of files that a prepare hasn't completed. */
   IN_PIECES: 47,
+  /** Measured time in which the lane has opened or created files, ms. Only the C module counts it. */
+  OPENING_MS: 48,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 48,
-  FAILED: 48 + OPS.length,
-  BYTES: 48 + 2 * OPS.length,
-  LENGTH: 48 + 3 * OPS.length,
+  SUCCEEDED: 49,
+  FAILED: 49 + OPS.length,
+  BYTES: 49 + 2 * OPS.length,
+  LENGTH: 49 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */

@@ -27,6 +27,7 @@ const MARKED_SUMS = [
   { mark: MARK_TIME.PLANNED, head: HEAD.PLANNED },
   { mark: MARK_TIME.QUEUED, head: HEAD.QUEUED },
   { mark: MARK_TIME.QUEUED_MS, head: HEAD.QUEUED_MS },
+  { mark: MARK_TIME.OPENING_MS, head: HEAD.OPENING_MS },
 ] as const
 
 /** What the lanes count under one key. `bucket`: null for the warm-up. */
