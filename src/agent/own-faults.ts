@@ -23,7 +23,7 @@ const KILL_AFTER_MS = 200
 const SIGN_MS = 1000
 
 const DOING: Readonly<Record<DelayKind, string>> = {
-  slow: 'Holding this node back',
+  slow: 'Delaying this node',
   freeze: 'Freezing this node',
   cut: 'Cutting this node off',
 }

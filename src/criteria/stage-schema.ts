@@ -279,7 +279,7 @@ export const firstFields = {
     .array(z.object({ agent: text, kind: z.enum(DELAY_KINDS), ms: number }))
     .optional()
     .describe(
-      'each `agent` that `--slow`, `--freeze` or `--cut` held up at the end of this iteration, with the `kind` of the fault and its length in `ms`',
+      'each `agent` that `--slow`, `--freeze` or `--cut` delayed at the end of this iteration, with the `kind` of the fault and its length in `ms`',
     ),
   excluded: z
     .array(

@@ -18,7 +18,7 @@ export const NO_FAULTS: Readonly<Record<FaultKind, string[]>> = { kill: [], slow
 /** What each fault has done to an agent. */
 export const HIT_BY: Readonly<Record<FaultKind, string>> = {
   kill: KILLED,
-  slow: 'held back by --slow',
+  slow: 'delayed by --slow',
   freeze: 'frozen by --freeze',
   cut: 'cut off by --cut',
 }

@@ -76,7 +76,7 @@ describe('with local agents', SOAK, () => {
       ...timeout,
     )
     expect([code === 0, summary.status, summary.stages[0]?.counted.length], text).toEqual([false, 'aborted', 3])
-    expect(text).toContain('Held back')
+    expect(text).toContain('Delayed')
     expect(text).toContain('The barrier aborted the run (all_or_nothing).')
     expect(text).toContain('The run ended too early for --slow leader@second=2s.')
   })

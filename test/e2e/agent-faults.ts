@@ -35,7 +35,7 @@ export function flagsOf({ kind, who }: FaultCase): string[] {
   return who === 'leader' ? fault : [...fault, '--slow', 'leader@second=1ms']
 }
 
-const DID = { kill: 'Killed', slow: 'Held back', freeze: 'Froze', cut: 'Cut off' }
+const DID = { kill: 'Killed', slow: 'Delayed', freeze: 'Froze', cut: 'Cut off' }
 
 /** Checks a command's output and its summary against what the policy promises. */
 export function expectTrueEnd(

@@ -34,6 +34,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   'URI-PREFIX': '/dev/sdx',
   'URL,...': 'http://gw1:9000,http://gw2:9000',
   'WHO@STAGE': 'leader@get',
+  'WHO@STAGE=TIME': 'leader@get=3s',
 }
 
 describe('the printed form', () => {

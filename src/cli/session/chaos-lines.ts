@@ -112,7 +112,7 @@ function describeLacking(
   ]
 }
 
-const DID: Readonly<Record<DelayKind, string>> = { slow: 'Held back', freeze: 'Froze', cut: 'Cut off' }
+const DID: Readonly<Record<DelayKind, string>> = { slow: 'Delayed', freeze: 'Froze', cut: 'Cut off' }
 
 function describeDelays(stage: StageSummary, { stages, leaders }: RunSummary): { sequence: number; line: string }[] {
   const { sequence, name, leader, delayed = [] } = stage

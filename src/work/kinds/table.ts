@@ -9,7 +9,7 @@ import { type ConsistencyWork, consistencyResult } from './consistency/data.ts'
 import { type FioWork, fioCauses, fioResult, groupSchema } from './fio/data.ts'
 import { endSchema, livesSchema } from './fio/ends.ts'
 import { type IntegrityWork, integrityCauses, integrityResult } from './integrity/data.ts'
-import { type KvCacheWork, kvCacheCauses, kvCacheFolders, kvCacheResult } from './kv-cache/data.ts'
+import { KV_CACHE_FOLDER, type KvCacheWork, kvCacheCauses, kvCacheFolders, kvCacheResult } from './kv-cache/data.ts'
 
 export { PROMISES } from './consistency/data.ts'
 export { faultOfOneMount } from './consistency/one-mount.ts'
@@ -24,6 +24,9 @@ export interface KindWorks {
 
 /** Fields of `ExecuteWork` that turn a workload into another kind. */
 export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
+
+/** The names of the folders in which a kind puts objects into any subfolder. */
+export const DEEP_PUT_FOLDERS: readonly string[] = [KV_CACHE_FOLDER]
 
 /** For each format of traces: the folders into which its replay may put objects with the names of puts. The plan owns these objects. */
 export const TRACED_FOLDERS: readonly ((work: KindWork) => readonly string[])[] = [kvCacheFolders]

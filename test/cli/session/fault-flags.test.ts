@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { victimsOf } from '../../../src/agent/own-faults.ts'
+import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { checkFaults } from '../../../src/cli/session/fault-flags.ts'
 import { type Plan, parsePlan, planOfText, readFault } from '../../../src/plan/mod.ts'
 import { parseDuration } from '../../../src/shared/quantities.ts'
@@ -79,4 +80,28 @@ it('random draws among the members that no other flag names, and another one eac
     victimsOf(kills, { sequence: 0, leader: 'a', startAt, members }).join(' ').trim(),
   )
   expect(new Set(draws)).toEqual(new Set(['c a d', 'c a e', 'd a c', 'd a e', 'e a c', 'e a d']))
+})
+
+describe('the faults that last', () => {
+  const plan = parsePlan(LISTED)
+  const [first = ''] = plan.stages.map(({ name }) => name)
+
+  it.each(['slow', 'freeze', 'cut'] as const)(
+    '--%s may show how a policy aborts, but needs its agent and its stage',
+    (kind) => {
+      const check = (flag: string, agents = FIVE) => checkFaults({ [kind]: [flag], backAfter: null }, plan, agents)
+      expect(check('leader@every=1h')).toBeNull()
+      expect(() => check(`z@${first}=1s`)).toThrow(`--${kind}: there is no agent "z"`)
+      expect(() => check('a@nowhere=1s')).toThrow(`--${kind}: the plan has no stage "nowhere"`)
+      expect(() => check(`a@${first}=1s`, ['a'])).toThrow('only one agent')
+    },
+  )
+
+  it('take their time from the end, because the name of a step may have an equals sign', () => {
+    expect(readFault('cut', 'a@size=4k=1m30s', plan.outline, FIVE)).toMatchObject({ stage: 'size=4k', ms: 90_000 })
+  })
+
+  it.each(['a@x', 'a@x=', 'a@x=soon', 'a@x=0s', 'a@x=25h', '@x=1s'])('refuse %s', (flag) => {
+    expect(() => parseCommandLine(['run', 'plan.yaml', '--slow', flag], {})).toThrow('--slow')
+  })
 })

@@ -29,7 +29,11 @@ it.each([
   ['are equal', [WHOLE], 'of all 3 agents agree on 3 decisions.'],
   ['come from two processes', [line(0), WHOLE], 'of all 3 agents agree on 3 decisions.'],
   ['end in the middle of a line', [WHOLE.slice(0, -9)], 'There were 3 decisions, and c logged the first 2.'],
-  ['end with a decision of one agent alone', [line(0) + line(1, { leader: 'c', unilateral: true })], 'c has 1 of 3.'],
+  [
+    'end with a decision of one agent alone',
+    [line(0) + line(1, { leader: 'c', unilateral: true })],
+    'c logged the first 1.',
+  ],
   ['are missing', [], 'of 2 agents agree on 3 decisions. Not compared: the logs of c,'],
   ['are empty', [''], 'of 2 agents agree on 3 decisions. Not compared: the logs of c,'],
   ['are damaged', [WHOLE, '{"plan":1}\n'], 'of 2 agents agree on 3 decisions. Not compared: the logs of c,'],

@@ -434,7 +434,7 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'a release does not say how long members have waited',
-    edits: [edit('plan/leader.ts', 'waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),', 'waitedMs: 0,')],
+    edits: [edit('plan/waited.ts', 'Math.max(0, now - (firstReady(standings) ?? now))', '0')],
   },
   {
     name: 'a failed member is shown as ready',

@@ -5,6 +5,7 @@
 
 import { asFolder } from '../../../shared/uri.ts'
 import { effectsOf } from '../../../work/kinds/effects.ts'
+import { DEEP_PUT_FOLDERS } from '../../../work/kinds/table.ts'
 import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { type Claim, putPatternsOf } from '../../../work/objects/ownership.ts'
@@ -48,12 +49,14 @@ export function runLockIn(
 }
 
 /**
- * Returns the outermost folder whose puts may lie in this one too: puts can be spread over shards such as `0a/`, and KV caches and
- * consistency stages use all subfolders of theirs. Both runs then meet at one lock.
+ * Returns the outermost folder whose puts may lie in this one too: puts can be spread over shards such as `0a/`, and some kinds of stages
+ * use all subfolders of theirs. Two runs then meet at one lock.
  */
 function claimedFolderAround(folder: string): string {
-  const [, deep] = /^(\w+:\/\/.+?\/(?:kv-cache|consistency)\/)/.exec(folder) ?? []
-  return deep ?? folder.replace(/(?<=:\/\/.+\/)(?:[0-9a-f]{2,4}\/)+$/, '')
+  const deep = DEEP_PUT_FOLDERS.find((name) => folder.includes(`/${name}`))
+  if (deep !== undefined) return folder.slice(0, folder.indexOf(`/${deep}`) + 1) + deep
+
+  return folder.replace(/(?<=:\/\/.+\/)(?:[0-9a-f]{2,4}\/)+$/, '')
 }
 
 /** A file in a subfolder of a prepared tree would keep a workload or the cleanup from removing that subfolder. */

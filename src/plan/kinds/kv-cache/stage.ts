@@ -1,5 +1,6 @@
 /** Extends replay stages to traces of KV caches. Only the agents can look into a log, so each replay is ready for a trace. */
 
+import { KV_CACHE_FOLDER } from '../../../work/kinds/kv-cache/data.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { count, size } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
@@ -32,7 +33,7 @@ export const replayWithTraces = stageKind({
     const { log, target = null, block_size: blockBytes, cache_blocks: memoryBlocks = null } = written
     const isTrace = memoryBlocks !== null || at.source.has([...at.keys, 'block_size']) || isNamedLikeTrace(log)
     // Blocks go below the stage's target, or else below the plan's, which replays of other logs don't touch.
-    const mayPut = target === null && !isTrace ? [] : [opIn(`${asFolder(target ?? '')}kv-cache/`, 'put', 0)]
+    const mayPut = target === null && !isTrace ? [] : [opIn(asFolder(target ?? '') + KV_CACHE_FOLDER, 'put', 0)]
     const { metrics, parts } = replay.read(written, at)
     const withBlocks = (part: StagePart<ExecuteWork>): StagePart<ExecuteWork> => ({
       ...part,

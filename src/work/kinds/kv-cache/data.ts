@@ -54,3 +54,6 @@ export const kvCacheCauses = {
     advice: 'If they are, replay it with speed 0.001',
   },
 } as const
+
+/** The folder below the target into which a KV cache puts its blocks. */
+export const KV_CACHE_FOLDER = 'kv-cache/'
