@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { compareMany, measurementsInCsv } from '../../src/report/mod.ts'
-import { usualChart } from '../../src/report/page/charts/sweep-view.ts'
+import { usualChart } from '../report/usual-chart.ts'
 import { Prng } from '../sim/prng.ts'
 import { BY_DEPTH, runOfLine, type Speed } from './studies.ts'
 

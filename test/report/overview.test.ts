@@ -4,11 +4,11 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
 import { renderOverview, renderTable, reportOf } from '../../src/report/mod.ts'
 import { overviewOf, storageLines } from '../../src/report/overview.ts'
-import { usualChart } from '../../src/report/page/charts/sweep-view.ts'
 import type { ShownAnswer } from '../../src/report/shown.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
 import { resultOfLoads } from '../results/loads.ts'
 import { cleanRun, type Iteration, slowHostRun, stagedRun, troubledRun } from './made-up-reports.ts'
+import { usualChart } from './usual-chart.ts'
 
 const rates = (...all: readonly number[]): Iteration[] => all.map((perSecond) => ({ perSecond }))
 

@@ -1,4 +1,4 @@
-/** Makes the chart of a sweep that the reader has chosen: any figure against any part of the load. Pure; Node runs it too. */
+/** Makes the chart of a sweep that the reader has chosen: any figure against any part of the load. Pure. */
 
 import { formatMicroseconds, formatPercent, formatValue, withoutZeros } from '../../../shared/format.ts'
 import type { Chart, ChartLine, ChartPoint, ChartX } from '../../shown.ts'
@@ -32,12 +32,6 @@ const LINES_MAX = 12
 const LINES_WITH_VALUES_MAX = 4
 /** A wider range of values gets a logarithmic axis, on which 20 % look the same at both ends. */
 const LINEAR_RANGE_MAX = { latency: 5, other: 50, x: 8 }
-
-/** Returns the default chart of a sweep, as it is before the reader chooses anything. */
-export function usualChart(sweep: ShownSweep): Chart {
-  const across = usualAcross(sweep)
-  return sweepChart(sweep, { ...across, figure: usualFigure(sweep, across), only: usualOnly(sweep, across.axis) })
-}
 
 /**
  * Returns what a sweep's x axis can be: each parameter of the load that varies. A parameter that only adds load, such as the queue depth,

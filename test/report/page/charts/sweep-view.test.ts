@@ -2,11 +2,12 @@
 
 import { describe, expect, it } from 'vitest'
 import { xAxis, yAxis } from '../../../../src/report/page/charts/axes.ts'
-import { choicesAcross, joinedPhases, sweepChart, usualChart } from '../../../../src/report/page/charts/sweep-view.ts'
+import { choicesAcross, joinedPhases, sweepChart } from '../../../../src/report/page/charts/sweep-view.ts'
 import type { Chart } from '../../../../src/report/shown.ts'
 import { shownSweeps } from '../../../../src/report/study/chart-figures.ts'
 import type { ShownSweep } from '../../../../src/report/study/chart-types.ts'
 import type { Sweep, SweepAxis, SweepPoint } from '../../../../src/report/study/types.ts'
+import { usualChart } from '../../usual-chart.ts'
 
 type Figures = SweepPoint['figures']
 
