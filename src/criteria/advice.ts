@@ -1,6 +1,22 @@
-/** What to do about a plan that didn't complete. Each advice belongs to a code. Pure. */
+/** What to do about a plan that didn't complete, and in whose words advice is given. Each advice belongs to a code. Pure. */
 
+import type { Input } from '../work/results/cause-row.ts'
+import type { Cause } from './causes/cause.ts'
+import { rowOf } from './causes/table.ts'
+import { FINDINGS } from './kinds/table.ts'
+import type { Outline } from './outline.ts'
 import type { StageSummary } from './summary-schema.ts'
+
+/** Returns what the user has run in a stage of this type. */
+export function inputOf(type: string, { madeBy }: Pick<Outline, 'madeBy'>): Input {
+  const [own] = FINDINGS.flatMap((kind) => kind.inputOf?.(type) ?? [])
+  return own ?? (madeBy === 'load' ? 'line' : 'plan')
+}
+
+/** Lets a cause give the advice for this input, if it has its own for that. */
+export function withAdviceFor<One extends Cause>(input: Input, cause: One): One {
+  return rowOf(cause.code)?.adviceFor?.[input] === undefined ? cause : { ...cause, values: { ...cause.values, input } }
+}
 
 const SPACE = 'free some space (df -h) or inodes (df -i)'
 const QUOTA = "raise the quota of the user or the folder (df doesn't show it), or write less"

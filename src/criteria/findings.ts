@@ -4,7 +4,7 @@
  */
 
 import type { z } from 'zod'
-import type { CauseRows } from '../work/results/cause-row.ts'
+import type { CauseRows, Input } from '../work/results/cause-row.ts'
 import type { StageResult } from '../work/types.ts'
 import type { Unit } from './answer-schema.ts'
 import type { Bounds } from './bounds.ts'
@@ -97,6 +97,8 @@ export interface Findings<Own = object> {
   isNoMeasurement?(stage: Own): boolean
   /** It stops waiting for a call to a file system at `op_timeout`, so such a hang may have been longer than measured. */
   givesUpOnFiles?(stage: Own): boolean
+  /** A stage of this type runs a file with settings of its own, so advice names those. */
+  inputOf?(type: string): Input | undefined
   /** An iteration of this type and load may end without an operation. Other measured ones then fail. */
   mayBeEmpty?(type: string, load: Load): boolean
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */

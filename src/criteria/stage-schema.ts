@@ -34,6 +34,11 @@ export const figuresSchema = z.object({
     ),
   opsPerSecond: number.describe('`count` / `seconds` of the stage'),
   mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
+  timeShare: number
+    .optional()
+    .describe(
+      'only in a fio job with a verify pass: the share of `seconds` in which these operations ran. Both rates refer to that time',
+    ),
   names: number.optional().describe('number of names that `list` or `versions` found'),
   namesPerSecond: number.optional().describe('`names` / `seconds`'),
   namesPerListing: number.optional().describe('`names` / `count`'),

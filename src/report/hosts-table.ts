@@ -3,7 +3,7 @@
 import type { RunSummary, StageSummary } from '../criteria/mod.ts'
 import { isCompared } from '../shared/compared-agents.ts'
 import { formatCount } from '../shared/format.ts'
-import { medianOf, sum } from '../shared/numbers.ts'
+import { medianOf, sum, totalRate } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
 import type { ChartedPart } from './charts.ts'
 import { areTooFew } from './few-operations.ts'
@@ -22,9 +22,9 @@ const COLUMNS = [
   {
     title: 'ops/s',
     unit: 'ops/s',
-    of: ({ ops }: Agent) => sum(ops, (one) => (countsInTotals(one.op) ? one.opsPerSecond : 0)),
+    of: ({ ops }: Agent) => totalRate(ops, (one) => (countsInTotals(one.op) ? one.opsPerSecond : 0)),
   },
-  { title: 'throughput', unit: 'MiB/s', spare: 2, of: ({ ops }: Agent) => sum(ops, (one) => one.mibPerSecond) },
+  { title: 'throughput', unit: 'MiB/s', spare: 2, of: ({ ops }: Agent) => totalRate(ops, (one) => one.mibPerSecond) },
   {
     title: 'mean',
     unit: 'us',

@@ -41,3 +41,14 @@ export function firstIndexWhere<T>(items: readonly T[], passes: (item: T) => boo
   }
   return low
 }
+
+/**
+ * Adds up the rates of several kinds of operations. A rate that refers to a pass only counts for that share of the time: 100 writes a second
+ * for 3 s, and then 300 reads a second for 1 s, are 150 operations a second.
+ */
+export function totalRate<One extends { readonly timeShare?: number | undefined }>(
+  all: readonly One[],
+  rateOf: (one: One) => number,
+): number {
+  return sum(all, (one) => rateOf(one) * (one.timeShare ?? 1))
+}

@@ -5,6 +5,7 @@ import { judge, type Policy } from '../../src/barrier/mod.ts'
 import { whyOf } from '../../src/cli/session/last-lines.ts'
 import { adviceOnFailure, CAUSES } from '../../src/criteria/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
+import { overviewOf } from '../../src/report/mod.ts'
 import { IoError } from '../../src/shared/io-errors.ts'
 import { failResult, plainResult } from '../../src/work/results/result.ts'
 import { barrierSpec } from '../barrier/plans.ts'
@@ -133,4 +134,24 @@ it('the keys that the advice on aborts names are valid', () => {
   expect(() =>
     parsePlan(`target: file:///mnt/x/\nworkload: [{ op: put, size: 1KiB }]\ndistributed: { ${keys} }`),
   ).not.toThrow()
+})
+
+it.each([
+  ['', 'type: execute', 'force_overwrite: true'],
+  ['made_by: load\n', 'type: execute', 'let this line write'],
+  ['', 'type: fio, job: "[j]\\nfilename=/tmp/x/f\\nsize=1m"', 'without filename or norandommap'],
+])('the advice on wrong data fits the plan with "%s%s"', (maker, stage, advice) => {
+  const failures = [{ op: 'get', class: 'wrong_data', reason: 'odd', origin: 'unknown', count: 1 }] as const
+  const work = gets(10, 1, { failures })
+  const summary = summaryOf(maker + planOf(stage), stage.includes('fio') ? [gets(0), work] : [work])
+
+  const diagnostic = summary.stages.at(-1)?.diagnostics.find(({ code }) => code === 'WRONG_DATA_UNSURE')
+  expect(diagnostic?.advice).toContain(advice)
+  expect(overviewOf(summary).checks.map(({ text }) => text)).toContainEqual(expect.stringContaining(advice))
+})
+
+it('no advice for a job file, a line or a log names a key of plans', () => {
+  const others = Object.values(CAUSES).flatMap(({ adviceFor = {} }) => Object.values(adviceFor))
+  expect(others.length).toBeGreaterThan(10)
+  expect(others.filter((advice) => /\b(cache|sync|force_overwrite): \w/.test(advice))).toEqual([])
 })

@@ -93,7 +93,9 @@ export function wrongLengthIn({ summary, hits, describePauses, pauseBounds }: Pl
     const isRight =
       figures[0] === Number(lower.toFixed(1)) &&
       (said.includes('at least') || figures.at(-1) === Number(upper.toFixed(1)))
-    if (!isRight) return `it says "${said}" of ${lower} to ${upper} s`
+    // An agent that has failed may have missed a longer pause.
+    const mayBeUnknown = lower === 0 && load.agents.some(({ status }) => status === 'failed')
+    if (!isRight && !(mayBeUnknown && said.includes('unknown'))) return `it says "${said}" of ${lower} to ${upper} s`
   }
   return null
 }

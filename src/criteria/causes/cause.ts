@@ -5,6 +5,7 @@ import {
   type CauseRows,
   type CauseValues,
   fillIn,
+  type Input,
   knownValues,
   type ValuesOf,
 } from '../../work/results/cause-row.ts'
@@ -90,7 +91,8 @@ export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: Who):
     }
     const text = typeof row.text === 'string' ? fillIn(row.text, words) : row.text(values as never)
     const prefix = agents.length > 0 && followsAgents(row) ? `${atStart}: ` : ''
-    return { text: prefix + text, advice: fillIn(row.advice ?? '', words) }
+    const advice = row.adviceFor?.[values.input as Input] ?? row.advice ?? ''
+    return { text: prefix + text, advice: fillIn(advice, words) }
   } catch {
     // The values may come from a file, so they may not be those that the sentence needs.
     return bare

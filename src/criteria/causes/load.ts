@@ -198,6 +198,7 @@ export const LOAD_CAUSES = {
     when: 'An agent reached its limit of 200 pauses or 200 outages per iteration, so shorter ones may be missing',
     text: 'A report has room for {count} pauses and as many outages, so shorter ones may be missing',
     advice: 'Divide the stage with repeat',
+    adviceFor: { line: 'Divide the phase with --repeat', job: 'Lower runtime, and run the job several times' },
   },
   SLOW_ANSWER: {
     shown: 'in_events',
@@ -304,6 +305,7 @@ export const LOAD_CAUSES = {
     when: 'The stage read no object whose contents Paceline knows',
     text: 'Nothing was verified: the stage read no object whose contents Paceline knows',
     advice: 'Read what the plan has written, or remove verify',
+    adviceFor: { line: 'Read what the line has written, or remove --verify' },
   },
   WRONG_DATA: {
     ...failure,
@@ -321,6 +323,10 @@ export const LOAD_CAUSES = {
     when: '{count} reads returned unexpected data, such as {example}. Other programs, other settings or overlapping writes could explain it',
     text: '{atLeast}{count:read} returned unexpected data, such as {example}. The storage may have changed it, or it was written that way: by another program, with other settings, or by writes that overlapped',
     advice: 'To be sure, let this plan write the objects (force_overwrite: true), and keep puts away from them',
+    adviceFor: {
+      line: 'To be sure, let this line write new data, and keep writes away from its reads',
+      job: 'To be sure, let each job write and verify files of its own: use rw=write or rw=randwrite, without filename or norandommap',
+    },
   },
   VERIFIED: {
     severity: 'note',

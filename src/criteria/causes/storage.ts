@@ -132,6 +132,11 @@ export const STORAGE_CAUSES = {
     when: 'Reads came from the page cache, as expected without direct I/O or `cache: drop`',
     text: fromPageCache,
     advice: 'To measure the storage, use direct I/O or "cache: drop"',
+    adviceFor: {
+      line: 'To measure the storage, use direct:// instead of file://',
+      job: 'To measure the storage, set direct=1',
+      log: 'To measure the storage, use direct:// instead of file:// in the target',
+    },
   },
   CACHE_REFILLED: {
     ...storage.broken,
@@ -139,6 +144,10 @@ export const STORAGE_CAUSES = {
     when: 'Reads came from the page cache, although it was dropped',
     text: fromPageCache,
     advice: '"cache: drop" only helps the first read of each block: use direct I/O, or more data',
+    adviceFor: {
+      line: 'Only the first read of each block reaches the storage. Use direct:// instead of file://, or raise --size or --count',
+      job: 'Only the first read of each block reaches the storage. Set direct=1, or raise size',
+    },
   },
   NAMES_FROM_CACHE: {
     ...storage.broken,
@@ -171,7 +180,8 @@ export const STORAGE_CAUSES = {
     direction: 'none',
     when: "The counters of {fileSystem} also include small reads that the client's buffer served",
     text: 'It is unknown whether small reads came from the storage, because {fileSystem} also counts those from its buffer of an open file',
-    advice: 'Use direct://, or direct=1 in a fio job',
+    advice: 'Use direct://',
+    adviceFor: { job: 'Set direct=1' },
   },
   TOO_FEW_READS: {
     ...storage.unchecked,
@@ -210,7 +220,12 @@ export const STORAGE_CAUSES = {
     direction: 'better',
     when: 'Writes went into the page cache, and the stage never synced them',
     text: 'Writes went into the page cache, and no sync waited for the storage',
-    advice: 'Use "sync: true" or direct I/O; in a fio job, fsync=1 or direct=1',
+    advice: 'Use "sync: true" or direct I/O',
+    adviceFor: {
+      line: 'Use --sync or direct I/O',
+      job: 'Set fsync=1 or direct=1',
+      log: 'Use direct:// instead of file:// in the target',
+    },
   },
   WRITES_STAYED_IN_CACHE: {
     ...storage.broken,
@@ -225,7 +240,12 @@ export const STORAGE_CAUSES = {
     direction: 'better',
     when: 'The latency covers writes into the page cache, but not the later sync',
     text: 'This is the latency of writes into the page cache, without the sync that followed',
-    advice: 'Use "sync: true" or direct I/O; for a fio job, limit all operations, or its syncs',
+    advice: 'Use "sync: true" or direct I/O',
+    adviceFor: {
+      line: 'Use --sync or direct I/O',
+      job: 'Set direct=1, or limit all operations, or the syncs',
+      log: 'Use direct:// instead of file:// in the target',
+    },
   },
   WITHIN_ONE_MOUNT: {
     ...storage.broken,
@@ -271,7 +291,8 @@ export const STORAGE_CAUSES = {
     severity: 'warning',
     explainedBy: ['reached_storage'],
     text: '{percent} % of the data read came from the storage, the rest from the page cache',
-    advice: 'Use direct:// instead of file://, cache: drop, or more data',
+    advice: IO_CAUSES.FITS_IN_MEMORY.advice,
+    adviceFor: IO_CAUSES.FITS_IN_MEMORY.adviceFor,
   },
   WRITTEN_TO_MEMORY: {
     explainedBy: ['WRITES_NOT_SYNCED', 'WRITES_NOT_RECEIVED', 'WRITES_MAY_BE_MERGED', 'TARGET_IN_MEMORY'],

@@ -1,9 +1,10 @@
 /** Puts the findings of a run into lines. The table of causes has the words of each bottleneck. Pure. */
 
-import { bottleneckWords, type Cause, type RunSummary, rowOf } from '../../criteria/mod.ts'
+import { bottleneckWords, type Cause, inputOf, type RunSummary, rowOf } from '../../criteria/mod.ts'
 import type { CacheFact, LongStep } from '../../results/mod.ts'
 import { isOfOneHost } from '../../shared/file-systems.ts'
 import { formatCount, formatMicroseconds, formatPercent, listed } from '../../shared/format.ts'
+import type { Input } from '../../work/results/cause-row.ts'
 import type { ShownFinding } from '../shown.ts'
 import type { StageFinding } from './findings.ts'
 
@@ -18,13 +19,18 @@ export function shownFindings(findings: readonly StageFinding[], run: RunSummary
   const isAll = (own: readonly StageFinding[]): boolean =>
     own.length === findings.length && run.bottlenecks === undefined
   const stagesOf = (own: readonly StageFinding[]): string => listed(own.map(({ stage }) => stage))
-  const textOf = (limits: readonly Cause[]): string => limitText(limits, run, hasServers)
+  const textOf = ({ limits, swept }: StageFinding): string => {
+    const type = run.stages.find(({ sequence }) => swept.includes(sequence))?.type ?? ''
+    return limitText(limits, run, termsOf(run, inputOf(type, run.outline), hasServers))
+  }
 
-  const groups = Map.groupBy(findings.filter(isWorthTelling), ({ limits }) => textOf(limits.map(withoutFigures)))
+  const groups = Map.groupBy(findings.filter(isWorthTelling), (one) =>
+    textOf({ ...one, limits: one.limits.map(withoutFigures) }),
+  )
   const limits = [...groups.values()].map((own): ShownFinding => {
     // A figure for several stages is the lowest, so it is true of each.
     const weakest = own.reduce((a, b) => (fullnessOf(b) < fullnessOf(a) ? b : a))
-    const text = `Limit${isAll(own) ? '' : ` of ${stagesOf(own)}`}: ${textOf(weakest.limits)}`
+    const text = `Limit${isAll(own) ? '' : ` of ${stagesOf(own)}`}: ${textOf(weakest)}`
     return { text, isKnown: !weakest.limits.some(isUnknown) }
   })
 
@@ -63,8 +69,7 @@ function fullnessOf({ limits }: StageFinding): number {
   return Math.min(...limits.map(({ values }) => Number(values.percent ?? values.us ?? Number.POSITIVE_INFINITY)))
 }
 
-function limitText(limits: readonly Cause[], run: RunSummary, hasServers: boolean): string {
-  const terms = termsOf(run, hasServers)
+function limitText(limits: readonly Cause[], run: RunSummary, terms: Readonly<Record<string, string>>): string {
   const wordsOf = (limit: Cause) => bottleneckWords(limit, { ...terms, clients: clientsOf(limit.agents, run) })
 
   const joint = limits.some(({ values }) => values.sign === 'missed_rate') ? ' or ' : ' and '
@@ -77,9 +82,23 @@ function limitText(limits: readonly Cause[], run: RunSummary, hasServers: boolea
 }
 
 /** Returns what the user of a run can change, in the words of its command. */
-function termsOf({ line, outline, storage }: RunSummary, hasServers: boolean): Readonly<Record<string, string>> {
+function termsOf(
+  { line, outline, storage }: RunSummary,
+  input: Input,
+  hasServers: boolean,
+): Readonly<Record<string, string>> {
   const mayHaveServers = storage.length === 0 || !storage.every(({ fileSystem }) => isOfOneHost(fileSystem))
   const askServers = mayHaveServers && !hasServers ? '. --servers can show more' : ''
+
+  if (input === 'job') {
+    const sweep = 'run the job with iodepth 8, 32 and 128'
+    return { moreDepth: 'Raise iodepth or numjobs', rate: 'rate or rate_iops', threads: 'numjobs', sweep, askServers }
+  }
+
+  if (input === 'log') {
+    const sweep = 'replay the log at the speed max, with a concurrency of 8, 32 and 128'
+    return { moreDepth: 'Raise concurrency', rate: 'the speed', threads: 'threads with --set', sweep, askServers }
+  }
 
   if (line === undefined && outline.madeBy !== 'profile') {
     const sweep = 'steps: { concurrency: [8, 32, 128] }'

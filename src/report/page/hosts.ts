@@ -2,7 +2,7 @@
 
 import { isCompared } from '../../shared/compared-agents.ts'
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
-import { medianOf, sum } from '../../shared/numbers.ts'
+import { medianOf, totalRate } from '../../shared/numbers.ts'
 import { areTooFew } from '../few-operations.ts'
 import type { ReportData, ReportStage } from '../types.ts'
 import { pictureButton } from './charts/picture.ts'
@@ -63,7 +63,7 @@ function hostsOf(stage: ReportStage) {
   const included = new Set(agents.filter((one) => isCompared(stage, one)).map(({ name }) => name))
   const hosts = agents.flatMap(({ name, ops }) => {
     if (!included.has(name) || ops.length === 0) return []
-    const [rate, mibPerSecond] = [sum(ops, (one) => one.opsPerSecond), sum(ops, (one) => one.mibPerSecond)]
+    const [rate, mibPerSecond] = [totalRate(ops, (one) => one.opsPerSecond), totalRate(ops, (one) => one.mibPerSecond)]
     const p99Us = areTooFew('p99', ops) ? null : Math.max(...ops.map((one) => one.p99Us))
     const value = latency === null ? rate : ops.find(({ op }) => op === latency.op)?.[`${latency.metric}Us`]
     return value === undefined ? [] : [{ name, rate, mibPerSecond, p99Us, value, kind: slow.has(name) ? 'slow' : '' }]

@@ -1,6 +1,6 @@
 /** A browser reads the data of a page as one string, which can have 512 MiB at most. So a very large run shows only some of its agents' figures. Pure. */
 
-import { sum } from '../../shared/numbers.ts'
+import { sum, totalRate } from '../../shared/numbers.ts'
 import type { AgentFigures, ReportStage } from '../types.ts'
 
 /** Of the figures of single agents, as JSON. The rest is for the timeline, which has a row for every agent. */
@@ -28,5 +28,5 @@ export function withFewerAgents(stages: readonly ReportStage[], charsMax: number
 function rankOf({ status, partial, ops }: AgentFigures): number {
   if (status !== 'ok' || partial) return -1
   // An agent that had no turn comes last.
-  return ops.length === 0 ? Number.MAX_VALUE : sum(ops, ({ opsPerSecond }) => opsPerSecond)
+  return ops.length === 0 ? Number.MAX_VALUE : totalRate(ops, ({ opsPerSecond }) => opsPerSecond)
 }

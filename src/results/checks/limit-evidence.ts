@@ -15,7 +15,7 @@ import {
   type StageSummary,
 } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
-import { medianOf, sum } from '../../shared/numbers.ts'
+import { medianOf, sum, totalRate } from '../../shared/numbers.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import { isCapped } from '../../work/results/histogram.ts'
 import { timedIn } from '../../work/results/stats.ts'
@@ -209,15 +209,19 @@ function ofRuns(
 /** Rates add up. Percentiles can't be joined from figures, so each operation must meet a limit on latency or errors. */
 function ofOperations(expectation: MetricExpectation, ops: readonly Figures[]): Evidence {
   const { ofOp, better, isRate } = metricOf(expectation.metric) ?? {}
-  const all = ops.map((figures) => ({ value: ofOp?.(figures) ?? undefined, op: figures.op }))
+  const all = ops.map((figures) => ({
+    value: ofOp?.(figures) ?? undefined,
+    op: figures.op,
+    timeShare: figures.timeShare,
+  }))
 
   if (better === 'higher') {
     const counted = all.filter(({ op }) => expectation.op !== null || countsInTotals(op))
     // The lengths of two kinds of listings don't add up.
     if (!isRate) return { value: worstOf(expectation, counted)?.value }
 
-    const rates = counted.flatMap(({ value }) => value ?? [])
-    return rates.length === 0 ? {} : { value: sum(rates) }
+    const rates = counted.filter(({ value }) => value !== undefined)
+    return rates.length < 2 ? { value: rates[0]?.value } : { value: totalRate(rates, ({ value = 0 }) => value) }
   }
 
   if (all.some(({ value }) => value === undefined)) return {}

@@ -14,7 +14,9 @@ import {
   rowOf,
   type StageOutline,
   weightOf,
+  withAdviceFor,
 } from '../../criteria/mod.ts'
+import type { Input } from '../../work/results/cause-row.ts'
 import { overlapIn } from '../figures/overlap.ts'
 import { clientHadRoom } from './client-had-room.ts'
 import { completenessCauses, notRun } from './complete.ts'
@@ -32,6 +34,7 @@ const FROM_FIGURES: Readonly<Record<string, (iteration: Checked) => Cause[]>> = 
 
 export interface StageEvidence {
   readonly stage: StageOutline
+  readonly input: Input
   readonly iterations: readonly Checked[]
   /** Names of the iterations that the plan has, and the results don't. */
   readonly lacking: readonly string[]
@@ -43,7 +46,7 @@ export interface StageEvidence {
  * Collects the causes of one stage from its limits, its kind and its iterations, and returns the checks that they hold, break or leave
  * unchecked.
  */
-export function checksOfStage({ stage, iterations, lacking, expected }: StageEvidence): Check[] {
+export function checksOfStage({ stage, input, iterations, lacking, expected }: StageEvidence): Check[] {
   const results = iterations.map(({ result }) => result)
   const facts = { type: stage.type, isCutShort: lacking.length > 0 }
 
@@ -53,7 +56,11 @@ export function checksOfStage({ stage, iterations, lacking, expected }: StageEvi
     ...conditionsMet(iterations.filter(({ overload }) => overload === undefined)),
     ...lacking.slice(0, 1).map(notRun),
   ]
-  const checks = checksFrom(stage.name, [...expected, ...causes, ...unseenCauses(causes, iterations, lacking)])
+  const all = [...expected, ...causes, ...unseenCauses(causes, iterations, lacking)]
+  const checks = checksFrom(
+    stage.name,
+    all.map((cause) => withAdviceFor(input, cause)),
+  )
 
   const undecided = results.find((one) => !isReleased(one) && one.outcome === 'degraded')
   return undecided === undefined ? checks : checks.map((check) => asUnfinished(check, undecided.name))

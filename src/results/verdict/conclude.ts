@@ -7,6 +7,7 @@ import {
   checksFrom,
   demandsRate,
   FINDINGS,
+  inputOf,
   isMeasurement,
   isNarrow,
   type MetricExpectation,
@@ -16,6 +17,7 @@ import {
   type StageOutline,
   type StageSummary,
   verdictOf,
+  withAdviceFor,
 } from '../../criteria/mod.ts'
 import { chaosCauses } from '../checks/chaos.ts'
 import { runCompletenessCauses } from '../checks/complete.ts'
@@ -57,6 +59,7 @@ interface Run {
   readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
   /** The stages of the plan. */
   readonly planned: readonly StageOutline[]
+  readonly outline: RunSummary['outline']
   /** The URIs of the plan's storage. */
   readonly targets: readonly string[]
   /** The earlier attempts of a resumed run. */
@@ -76,6 +79,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     losses: stages.filter(({ killed, delayed, returned }) => (killed ?? delayed ?? returned) !== undefined),
     hostCauses: hostCausesIn(run),
+    outline: run.outline,
     planned: run.outline.stages,
     targets: run.outline.targets ?? [],
     away: run.away ?? [],
@@ -152,6 +156,8 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   if (stepKind === 'list' || stepKind === 'search') proveRates(points, limitsOf(stage), wanted[0] ?? '', gaps)
   for (const point of points) addCausesOfPoint(point, stage, run)
   const expected = judgeInto(results, stage, points, gaps)
+  const input = inputOf(stage.type, run.outline)
+  for (const { result } of iterations) result.causes = result.causes.map((cause) => withAdviceFor(input, cause))
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out,
   // and the plan's last step counts the puts in any case.
@@ -168,6 +174,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   showBrokenLimits(results, standing)
   const checks = checksOfStage({
     stage,
+    input,
     iterations: excused,
     lacking,
     expected: [...expected, ...limited, ...standing, ...nothingMeasured(excused)],

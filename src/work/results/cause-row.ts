@@ -2,6 +2,9 @@
 
 import { formatCount } from '../../shared/format.ts'
 
+/** What the user has run: a plan, a line of `paceline load`, a fio job file, or a log for a replay. Each has its own settings. */
+export type Input = 'plan' | 'line' | 'job' | 'log'
+
 export type CauseValues = Readonly<Record<string, string | number>>
 
 /**
@@ -42,6 +45,8 @@ interface Wording {
   readonly brief?: string
   /** A template that says what to do. */
   readonly advice?: string
+  /** In place of `advice`, if that names keys of a plan. The cause's value `input` chooses one. */
+  readonly adviceFor?: Readonly<Partial<Record<Input, string>>>
   /** Makes more values for the template from the others. `diagnostics` lists them, and up to format 4 nothing but them. */
   readonly phrases?: (values: never) => Readonly<Record<string, string>>
   /** What the manual says in place of `text`. A function needs it. */

@@ -434,6 +434,11 @@ export const IO_CAUSES = {
     explainedBy: ['READ_FROM_MEMORY'],
     text: 'The data to read ({size}) fits into the memory of the host ({memory}), so it may not come from the storage',
     advice: 'Use direct:// instead of file://, cache: drop, or more data',
+    adviceFor: {
+      line: 'Use direct:// instead of file://, or raise --size or --count',
+      job: 'Set direct=1, or raise size',
+      log: 'Use direct:// instead of file:// in the target',
+    },
   },
   NO_NATIVE_MODULE: {
     ...limit,

@@ -55,6 +55,8 @@ const opStats = times.extend({
   maxNs: amount.exactOptional(),
   /** Measured time of this job or load, if it differs from the stage's. */
   seconds: amount.exactOptional(),
+  /** Only if these operations have a pass of their own, as fio's verify reads do: its times after the start. Their rate refers to it. */
+  pass: z.object({ fromMs: amount, ms: amount }).exactOptional(),
 })
 
 /** With a fixed rate, latencies count from the intended start, so that they include waiting for slow operations before. */

@@ -4,6 +4,7 @@ import { sum } from '../../shared/numbers.ts'
 import { MEASURED_OPS } from '../operations.ts'
 import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
 import { addHistogram, type Counts, encodeHistogram, readPercentiles, scratchCounts } from './histogram.ts'
+import { endOf } from './spans.ts'
 
 /**
  * Adds up statistics of the same op, size bucket, `job` and `load`, so that percentiles cover all latencies. Sorted by op, then bucket. Throws
@@ -22,7 +23,7 @@ function mergeGroup(group: readonly OpStats[]): OpStats {
   if (first === undefined) throw new RangeError('Nothing to merge')
   if (rest.length === 0) return first
   const total = (key: 'count' | 'bytes' | 'errors' | 'unanswered'): number => sum(group, (one) => one[key] ?? 0)
-  const { names: _, ...labels } = first
+  const { names: _, pass: __, ...labels } = first
   return {
     ...labels,
     ...namesIn(group),
@@ -32,7 +33,17 @@ function mergeGroup(group: readonly OpStats[]): OpStats {
     ...unansweredIn(total('unanswered')),
     ...addTimes(group),
     ...extremesOf(group),
+    ...passOf(group),
   }
+}
+
+/** From the first start to the last end, because agents may read back at different times. Missing unless all have a pass. */
+function passOf(group: readonly OpStats[]): Pick<OpStats, 'pass'> {
+  const passes = group.flatMap(({ pass }) => pass ?? [])
+  if (passes.length < group.length) return {}
+
+  const fromMs = Math.min(...passes.map((one) => one.fromMs))
+  return { pass: { fromMs, ms: Math.max(...passes.map(endOf)) - fromMs } }
 }
 
 /** Missing unless all successes are listings with known names. A sum over fewer would give too few names per listing. */
@@ -92,6 +103,8 @@ export interface Summary {
   readonly unanswered?: number
   readonly opsPerSecond: number
   readonly mibPerSecond: number
+  /** Only if the rates refer to a pass: its share of the measured time. */
+  readonly timeShare?: number
   /** Only of listings, and missing if it is unknown. */
   readonly names?: number
   readonly namesPerSecond?: number
@@ -114,7 +127,8 @@ export interface Summary {
 export function summarize(stats: OpStats, seconds: number): Summary {
   const values = readPercentiles(stats.histogram)
   const at = (percent: number): number => values.at(percent) / 1000
-  const rate = (amount: number): number => (seconds > 0 ? amount / seconds : 0)
+  const ownSeconds = stats.pass === undefined ? seconds : Math.min(seconds, stats.pass.ms / 1000)
+  const rate = (amount: number): number => (ownSeconds > 0 ? amount / ownSeconds : 0)
   const { names } = namesIn([stats])
   return {
     count: stats.count,
@@ -123,6 +137,7 @@ export function summarize(stats: OpStats, seconds: number): Summary {
     ...unansweredIn(stats.unanswered),
     opsPerSecond: rate(stats.count),
     mibPerSecond: rate(stats.bytes) / 1048576,
+    ...(ownSeconds < seconds && { timeShare: ownSeconds / seconds }),
     ...(names !== undefined && { names, namesPerSecond: rate(names), namesPerListing: names / stats.count }),
     meanUs: timedIn(stats) === 0 ? 0 : stats.totalNs / timedIn(stats) / 1000,
     minUs: (stats.minNs ?? values.lowest) / 1000,

@@ -44,6 +44,7 @@ export const fio = {
     return who.length < 2 ? [] : [causeOf('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]
   },
   respelled: (type, load) => (type === 'fio' ? sizesIn(load) : {}),
+  inputOf: (type) => (type === 'fio' ? 'job' : undefined),
   mayBeEmpty: (type, { operations }) => type === 'fio' && operations === 'none',
   isAfterPauses: true,
   files: [{ field: 'fioJson', ending: 'fio.json' }],

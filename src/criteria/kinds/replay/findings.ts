@@ -3,5 +3,6 @@
 import type { Findings } from '../../findings.ts'
 
 export const replay = {
+  inputOf: (type) => (type === 'replay' ? 'log' : undefined),
   setsOwnPace: (_, type) => type === 'replay',
 } as const satisfies Findings

@@ -62,6 +62,7 @@ function movedResult(result: StageResult, lateByMs: number): StageResult {
   return {
     ...{ ...result, lateByMs, startedAt: startedAt - lateByMs },
     perf: [...(needsGap ? [gap] : []), ...perf.map((sample) => ({ ...sample, second: sample.second + second }))],
+    stats: result.stats.map((one) => (one.pass === undefined ? one : { ...one, pass: moved(one.pass) })),
     ...(parts && { parts: parts.map((part) => ({ ...part, afterMs: part.afterMs + lateByMs })) }),
     ...(pauses && { pauses: pauses.map(moved) }),
     ...(partialOutages && { partialOutages: partialOutages.map(moved) }),

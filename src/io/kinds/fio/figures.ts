@@ -9,6 +9,7 @@ import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { countsOf, encodeRounded, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
 import { binsByOp } from '../../../work/results/latency-bins.ts'
 import { addReading, type CounterReading, emptyReading, intervalOf } from '../../../work/results/measuring.ts'
+import type { Span } from '../../../work/results/spans.ts'
 import type { LatencyBins, OpStats, PerfSample } from '../../../work/types.ts'
 import type { FioDocument, FioJobFigures, FioLatency } from './output.ts'
 
@@ -56,22 +57,41 @@ export function measuredOpsOf(job: FioJobFigures): OpFigures[] {
   return isInRamp(job) ? opsOf(job).map((one) => ({ ...one, count: 0, bytes: 0, runtimeMs: 0 })) : opsOf(job)
 }
 
+/** Returns how long a section was measured, in ms. fio times its verify pass separately, unless its first pass reads too. */
+export function runtimeOf(job: FioJobFigures): number {
+  const ops = measuredOpsOf(job).filter(({ count }) => count > 0)
+  const longestOf = (own: readonly OpFigures[]): number => Math.max(0, ...own.map(({ runtimeMs }) => runtimeMs))
+  if (job['job options'].verify_pass !== 'all') return longestOf(ops)
+
+  const { read = [], write = [] } = Object.groupBy(ops, ({ op }) => (op === 'read' ? 'read' : 'write'))
+  return longestOf(write.filter(({ op }) => op !== 'sync')) + longestOf(read)
+}
+
 /**
- * Converts fio's figures of one section to the result's statistics: an entry for each operation that did something or failed. `ms`: its
+ * Converts fio's figures of one section to the result's statistics: an entry for each operation that did something or failed. `span`: its
  * measured time, if known. `bits`: see `encodeRounded`.
  */
-export function statsOf(job: FioJobFigures, ms?: number, bits = 0): OpStats[] {
+export function statsOf(job: FioJobFigures, span?: Span, bits = 0): OpStats[] {
   const ops = measuredOpsOf(job)
   // Threads that start one after another take longer than fio says.
-  const laterMs = ms === undefined ? 0 : ms - Math.max(...ops.map(({ runtimeMs }) => runtimeMs))
-  const failed = job.error === 0 ? undefined : failedOf(ops)
+  const laterMs = span === undefined ? 0 : span.ms - runtimeOf(job)
+  const failed = job.error === 0 ? undefined : failedOf(job, ops)
+
   return ops.flatMap((figures): OpStats[] => {
-    const { op, count, bytes, runtimeMs, latency } = figures
+    const { op, runtimeMs, latency } = figures
     const errors = figures === failed ? Math.max(1, job.total_err ?? 1) : 0
-    if (count === 0 && errors === 0) return []
+    if (figures.count === 0 && errors === 0) return []
+
+    // fio counts a read with wrong data as done.
+    const count = classOfJob(job) === 'wrong_data' ? Math.max(0, figures.count - errors) : figures.count
+    const share = count === figures.count ? 1 : count / figures.count
+    const bytes = Math.round(share * figures.bytes)
+
+    const pass = span && passOf(job, op, span, laterMs)
     const times = {
-      seconds: (runtimeMs + laterMs) / 1000,
-      totalNs: latency.mean * latency.N,
+      seconds: (pass === undefined ? runtimeMs + laterMs : (span?.ms ?? 0)) / 1000,
+      ...(pass && { pass }),
+      totalNs: share * latency.mean * latency.N,
       minNs: latency.min,
       maxNs: latency.max,
     }
@@ -80,14 +100,25 @@ export function statsOf(job: FioJobFigures, ms?: number, bits = 0): OpStats[] {
   })
 }
 
+/** The time of one kind of operation in a section that has read its blocks back: writes begin it, and reads end it. */
+function passOf(job: FioJobFigures, op: MeasuredOp, section: Span, laterMs: number): Span | undefined {
+  const hasPass = (job['job options'].verify_pass ?? 'none') !== 'none' && job.read.total_ios > 0
+  const runtimeMs = job[op === 'read' || op === 'trim' ? op : 'write'].runtime
+  if (!hasPass || runtimeMs === 0) return undefined
+
+  const ms = Math.min(section.ms, runtimeMs + laterMs)
+  return { fromMs: section.fromMs + (op === 'read' ? section.ms - ms : 0), ms }
+}
+
 /** Returns the class of a fio job's error. fio tells only the first one. EILSEQ is its code for a block that fails its `verify`. */
 export function classOfJob(job: FioJobFigures | undefined): ErrorClass {
   const code = errnoName(job?.error ?? 0)
   return code === 'EILSEQ' ? 'wrong_data' : classOf({ code })
 }
 
-/** fio reports that a job failed, but not in which operation. In a job that writes, it was probably a write. */
-function failedOf(ops: readonly OpFigures[]): OpFigures | undefined {
+/** fio reports that a job failed, but not in which operation. Only a read can have wrong data. Otherwise it was probably a write, if there is one. */
+function failedOf(job: FioJobFigures, ops: readonly OpFigures[]): OpFigures | undefined {
+  if (classOfJob(job) === 'wrong_data') return ops.find(({ op }) => op === 'read')
   return ops.findLast(({ op, count }) => op !== 'sync' && count > 0) ?? ops[0]
 }
 

@@ -198,7 +198,11 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
   const loads = loadsOf(sections, document)
   const stats = document.jobs.flatMap((job) => {
     const load = loads.find(({ jobs }) => jobs.includes(job))?.name
-    const own = statsOf(job, spans?.find((span) => span.job === job)?.ms, bits)
+    const own = statsOf(
+      job,
+      spans?.find((span) => span.job === job),
+      bits,
+    )
     return load === undefined ? own : own.map((one) => ({ ...one, load }))
   })
   const lanesOfLoads = loads.map(({ name, lanes }) => ({ name, lanes, latencyFrom: ended.measuring.latencyFrom }))

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { orElse } from '../../../shared/io-errors.ts'
-import { isOn, isReported, type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { isOn, isReported, type JobSection, optionOf, verifies } from '../../../work/kinds/fio/job-file.ts'
 
 const amount = z.number().min(0)
 
@@ -47,8 +47,8 @@ export type FioJobFigures = z.output<typeof job>
 export type FioLatency = z.output<typeof latency>
 
 /**
- * Returns fio's report with each job's `ioengine`, `ramp_time` and `verify_only`, which say what its figures mean. fio lists only the
- * options that a section sets itself.
+ * Returns fio's report with each job's `ioengine`, `ramp_time`, `verify_only` and `verify_pass`, which say what its figures mean. fio
+ * lists only the options that a section sets itself, and has no option for the last.
  */
 export function withOptions(document: FioDocument, sections: readonly JobSection[]): FioDocument {
   const reported = sections.filter(isReported)
@@ -59,10 +59,26 @@ export function withOptions(document: FioDocument, sections: readonly JobSection
       ioengine: optionOf(section, 'ioengine') ?? '',
       ramp_time: optionOf(section, 'ramp_time') ?? '0',
       verify_only: isOn(section, 'verify_only') ? '1' : '0',
+      verify_pass: verifyPassOf(section),
     }
     return { ...job, 'job options': options }
   })
   return { jobs }
+}
+
+/**
+ * Tells whether a section reads its blocks back after it has written them: its reads are `all` of that pass, or only `some`, as in a mix.
+ * With `verify_backlog`, it reads them back while it writes. fio 3.33 then times only the last of these reads, which gives no true rate.
+ */
+function verifyPassOf(section: JobSection): 'all' | 'some' | 'none' {
+  const rw = optionOf(section, 'rw') ?? 'read'
+  const hasPass =
+    /write|rw/.test(rw) &&
+    !isOn(section, 'verify_only') &&
+    (optionOf(section, 'verify_backlog') ?? '0') === '0' &&
+    verifies(section)
+  if (!hasPass) return 'none'
+  return /^(rand)?(rw|readwrite)/.test(rw) ? 'some' : 'all'
 }
 
 /** Maximum number of messages to keep. */

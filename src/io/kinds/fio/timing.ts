@@ -4,7 +4,7 @@ import { isOn, isReported, type JobSection, optionOf } from '../../../work/kinds
 import { msIn } from '../../../work/kinds/fio/values.ts'
 import { transferOf } from '../../../work/operations.ts'
 import type { StageResult } from '../../../work/types.ts'
-import { measuredOpsOf } from './figures.ts'
+import { measuredOpsOf, runtimeOf } from './figures.ts'
 import type { FioDocument, FioJobFigures } from './output.ts'
 
 export interface Delay {
@@ -79,8 +79,7 @@ export function spansOf(
   const spans: Span[] = []
   const reported = sections.filter(isReported)
   for (const [at, job] of jobs.entries()) {
-    const runtimes = measuredOpsOf(job).flatMap(({ count, runtimeMs }) => (count > 0 ? runtimeMs : []))
-    if (runtimes.length === 0) continue
+    if (measuredOpsOf(job).every(({ count }) => count === 0)) continue
     const section = reported[at]
     const left = section && departures.get(sections.indexOf(section))
     const rampMs = section === undefined ? null : rampOf(section)
@@ -88,7 +87,7 @@ export function spansOf(
     const first = Math.min(...left)
     const delay = fixedDelayOf(section)
     // fio reports the time of the slowest thread, as if all had started together.
-    const ms = Math.max(...runtimes) + (delayOf(section)?.spreadMs === 0 ? 0 : Math.max(...left) - first)
+    const ms = runtimeOf(job) + (delayOf(section)?.spreadMs === 0 ? 0 : Math.max(...left) - first)
     const fromMs = (delay?.spreadMs === 0 ? delay.ms : first) + rampMs
     // fio reads the files ahead after the gate, and doesn't say how long that took.
     const readsAhead = sections.length === 1 && isOn(section, 'pre_read')

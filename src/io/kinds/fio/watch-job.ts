@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { z } from 'zod'
 import { orElse } from '../../../shared/io-errors.ts'
-import { isOn, type JobSection, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
+import { isOn, type JobSection, optionOf, verifies, writes } from '../../../work/kinds/fio/job-file.ts'
 import { numberOf, numbersOf } from '../../../work/kinds/fio/values.ts'
 import { RATE_SHARE_MIN } from '../../../work/rates.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
@@ -39,7 +39,7 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
   const load: LoadPath = {
     on: sections.length === 0 ? 'nothing' : 'files',
     uris: placesOf(job).map((place) => `file://${place}`),
-    reads: readers.every(isDirect) ? 'direct' : isDropped ? 'dropped' : 'cached',
+    reads: [...readers, ...sections.filter(verifies)].every(isDirect) ? 'direct' : isDropped ? 'dropped' : 'cached',
     syncs: syncsOf(sections.filter(writes)),
     writes: sections.filter(writes).map(writeModeOf),
     samples: [...new Set(readers.flatMap(({ files }) => files.slice(0, SAMPLES_MAX)))].slice(0, 4 * SAMPLES_MAX),

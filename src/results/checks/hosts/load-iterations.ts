@@ -13,7 +13,7 @@ import {
   workGroupOf,
 } from '../../../criteria/mod.ts'
 import { isCompared } from '../../../shared/compared-agents.ts'
-import { sum } from '../../../shared/numbers.ts'
+import { totalRate } from '../../../shared/numbers.ts'
 
 type Agent = StageSummary['agents'][number]
 
@@ -120,8 +120,8 @@ export function loadIterationOf(stage: StageSummary, planned?: IterationOutline,
     stage,
     agent,
     work: workOf(agent, stage, planned),
-    rate: sum(agent.ops, (one) => one.opsPerSecond),
-    mibPerSecond: sum(agent.ops, (one) => one.mibPerSecond),
+    rate: totalRate(agent.ops, (one) => one.opsPerSecond),
+    mibPerSecond: totalRate(agent.ops, (one) => one.mibPerSecond),
     paths: pathsOf(agent, endpoint !== ''),
     isSuspect: /^suspect\d+$/.test(worker),
   }))

@@ -189,3 +189,9 @@ export class JobLineError extends IoError {
     this.line = line
   }
 }
+
+/** Tells whether a section checks the blocks that it reads, and reads back those that it writes. */
+export function verifies(section: JobSection): boolean {
+  const isAskedFor = ['verify', 'verify_pattern'].some((name) => (optionOf(section, name) ?? '0') !== '0')
+  return isAskedFor && optionOf(section, 'do_verify') !== '0'
+}

@@ -323,6 +323,49 @@ runtime=1h
     expect(results.at(-1)?.stats.map(({ op, count, bytes }) => [op, count, bytes])).toEqual(expected)
   })
 
+  // The shapes of fio's examples basic-verify, cross-stripe-verify and surface-scan, and some others.
+  it.each([
+    'rw=randwrite ioengine=libaio iodepth=16 direct=1 verify=crc32c',
+    'rw=write loops=2 verify=md5 numjobs=2',
+    'rw=randrw verify=crc32c',
+    'rw=write verify=meta verify_pattern=0xaa555aa5 verify_interval=512',
+  ])('with %s has the counts and rates that fio prints', async (options) => {
+    const job = `[a]\nsize=1m\nrate_iops=,1000\nverify_state_save=0\n${options.replaceAll(' ', '\n')}\n`
+    const [result] = await runWhole(startEngine(allowed().containment), job)
+    const [printed] = JSON.parse(result?.fioJson ?? '').jobs
+
+    expect(result?.stats.map(({ op }) => op)).toEqual(['read', 'write'])
+    for (const stats of result?.stats ?? []) {
+      const { count, opsPerSecond } = summarize(stats, result?.seconds ?? 0)
+      expect(count).toBe(printed[stats.op].total_ios)
+      expect(opsPerSecond / printed[stats.op].iops).toBeCloseTo(1, 2)
+    }
+    expect(result?.reach?.reads === 'direct').toBe(options.includes('direct=1'))
+  })
+
+  it('with verify_backlog reads no faster than it writes', async () => {
+    const job =
+      '[a]\nsize=2m\nbs=16k\nrw=write:16k\nrate_iops=,200\nverify=crc32c\nverify_backlog=1\nverify_state_save=0\n'
+    const [result] = await runWhole(startEngine(allowed().containment), job)
+    const [read, write] = result?.stats.map((stats) => summarize(stats, result.seconds)) ?? []
+    expect(read?.opsPerSecond).toBe(write?.opsPerSecond)
+  })
+
+  it('tells a block that fails its verify pass as a read with wrong data', async () => {
+    const engine = startEngine(allowed().containment)
+    // The second section overwrites the first block while the first one still writes.
+    const writer = '[a]\nrw=write\nsize=400k\nrate_iops=,100\nverify=crc32c\nverify_state_save=0'
+    const job = `[global]\nfilename=f\n${writer}\n[b]\nrw=write\nsize=4k\nstartdelay=300ms\n`
+    await runPhase(engine, 'layout', job, {}, {})
+    const { failures, stats } = await runPhase(engine, 'run', job, {}, {})
+
+    expect(failures).toMatchObject([{ op: 'read', class: 'wrong_data', count: 1 }])
+    expect(stats.filter((one) => one.job === 'a')).toMatchObject([
+      { op: 'read', count: 0, errors: 1 },
+      { op: 'write', count: 100, errors: 0 },
+    ])
+  })
+
   const hasFolderEngines = String(spawnSync('fio', ['--enghelp']).stdout).includes('dircreate')
 
   it.runIf(hasFolderEngines)('that creates folders counts them, and a cleanup deletes them', async () => {
