@@ -192,6 +192,11 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: ['io/engine/measuring.timed', 'are empty if lanes were busy with the storage'],
   },
   {
+    sentence: ['criteria/causes/limits.ts', 'suspended or starved of CPU'],
+    planted: ['results/timeline/storage-pauses', 'after a stall of 8 s'],
+    lookAlike: ['results/timeline/storage-pauses', 'if some gets still fail for 6 s'],
+  },
+  {
     sentence: [OF_CLIENTS, 'suspended or starved of CPU'],
     planted: ['io/engine/measuring.timed', 'name an agent that was stalled'],
     lookAlike: ['io/engine/measuring.timed', 'are empty if lanes were busy with the storage'],
