@@ -15,7 +15,7 @@ it.skipIf(whyNoSsh() !== null).each(paths)(
     const { code, text, bottlenecks } = await diagnoseWith(fault, buildExecutable(), ['--time', '1s'])
     expect(code, text).toBe(0)
     expect(bottlenecks.filter(({ cause }) => cause !== 'unknown').map(answerOf), text).toEqual(fault.answer)
-    expect(text).toMatch(/\npath \(.*\n +h1 gets /)
+    expect(text).toMatch(/\npath \(.*\n +Limit: a slow endpoint \(\S+, only for h1\)\. h1 gets /)
   },
 )
 

@@ -9,7 +9,6 @@
 
 import {
   type Answer,
-  type AnswerPoint,
   atLeast,
   type Bounds,
   type Cause,
@@ -33,13 +32,10 @@ import {
 import { listed } from '../../shared/format.ts'
 import type { Iteration } from '../figures/points.ts'
 import type { Evidence } from './iteration.ts'
-import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
+import { type Chosen, evidenceFor, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
 import { withoutOwnWaits } from './own-waits.ts'
 import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './unseen-limits.ts'
 import { missedTurn } from './workers.ts'
-
-/** A point that the answer is made from. */
-export interface Chosen extends Measurements, Pick<AnswerPoint, 'part' | 'isWhole' | 'lacksAgents'> {}
 
 /** What the chosen points don't say about their stage. */
 export interface Gaps extends MissingWork {

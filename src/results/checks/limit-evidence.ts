@@ -20,17 +20,13 @@ import { countsInTotals } from '../../work/operations.ts'
 import { isCapped } from '../../work/results/histogram.ts'
 import { timedIn } from '../../work/results/stats.ts'
 import { agentsOfStep } from '../figures/lacking-steps.ts'
+import type { Measurement } from '../figures/measurement.ts'
 import { isMedianCapped } from '../figures/step-load.ts'
 import type { Evidence } from './iteration.ts'
 import { agentsAt, isIdleByPlan } from './workers.ts'
 
-/** What a stage has measured with one set of settings. */
-export interface Measurements extends Pick<AnswerPoint, 'metrics' | 'steps'> {
-  /** The iterations that its metrics are made from. */
-  readonly results: readonly StageSummary[]
-  /** All iterations of its part and step that ran: also earlier rounds, and those that were cut short. */
-  readonly all: readonly StageSummary[]
-}
+/** What a limit reads of the measurement that it is judged at. */
+export type Chosen = Pick<Measurement, 'part' | 'steps' | 'isWhole' | 'lacksAgents' | 'metrics' | 'results' | 'all'>
 
 /**
  * Returns the measured value that a limit is compared with at one point, and the reason not to trust it, if any. `planned`: the iterations
@@ -38,17 +34,13 @@ export interface Measurements extends Pick<AnswerPoint, 'metrics' | 'steps'> {
  */
 export function evidenceFor(
   expectation: MetricExpectation,
-  point: Measurements,
+  point: Chosen,
   planned: readonly IterationOutline[],
 ): Evidence {
   return unlessRounded(measuredFor(expectation, point, planned), expectation, point.results)
 }
 
-function measuredFor(
-  expectation: MetricExpectation,
-  point: Measurements,
-  planned: readonly IterationOutline[],
-): Evidence {
+function measuredFor(expectation: MetricExpectation, point: Chosen, planned: readonly IterationOutline[]): Evidence {
   if (expectation.entry !== undefined) return ofEntry(expectation, expectation.entry, point)
   if (expectation.isOfEachAgent) return ofWorstAgent(expectation, point, planned)
 
@@ -65,7 +57,7 @@ export function whyNoValue({ metric, op }: MetricExpectation): LimitCause {
 }
 
 /** A figure of all agents together, such as their p99. */
-function ofTotals(expectation: MetricExpectation, point: Measurements): Evidence {
+function ofTotals(expectation: MetricExpectation, point: Chosen): Evidence {
   const { metric, op, side } = expectation
   const { ofOp, better } = metricOf(metric) ?? {}
   const total = ofReading(expectation, point)
@@ -82,7 +74,7 @@ function ofTotals(expectation: MetricExpectation, point: Measurements): Evidence
   return { ...worstOf(expectation, [...others, total]), uncheckedBy: firstCause([total, ...others]) }
 }
 
-function ofReading(expectation: MetricExpectation, { metrics, results }: Measurements): Evidence {
+function ofReading(expectation: MetricExpectation, { metrics, results }: Chosen): Evidence {
   const { metric, op } = expectation
   const reading = readingIn(metrics, metric, op)
   if (reading === undefined) return { uncheckedBy: whyNoValue(expectation) }
@@ -130,7 +122,7 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
 }
 
 /** An entry's figures are totals of all agents, so a loss means the same for them as for those of the stage. */
-function ofEntry(expectation: MetricExpectation, entry: string, { results, steps }: Measurements): Evidence {
+function ofEntry(expectation: MetricExpectation, entry: string, { results, steps }: Chosen): Evidence {
   const evidence = ofRuns(expectation, entry, results, 'jobs')
 
   // Results up to format 5 don't list what nobody saw.
@@ -144,7 +136,7 @@ function ofEntry(expectation: MetricExpectation, entry: string, { results, steps
 /** An agent without figures may have been the worst, even if its loss was planned. */
 function ofWorstAgent(
   expectation: MetricExpectation,
-  { results, steps }: Measurements,
+  { results, steps }: Chosen,
   planned: readonly IterationOutline[],
 ): Evidence {
   const agents = [...new Set(results.flatMap((run) => agentsAt(steps, run)))]

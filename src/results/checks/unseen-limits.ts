@@ -17,7 +17,7 @@ import { sum } from '../../shared/numbers.ts'
 import { timedIn } from '../../work/results/stats.ts'
 import { valueAtWorst } from './at-worst.ts'
 import { unreported } from './iteration.ts'
-import { type Measurements, missingAgentsCause } from './limit-evidence.ts'
+import { type Chosen, missingAgentsCause } from './limit-evidence.ts'
 
 /** The metrics that come from the timeline, in seconds. */
 const OF_TIMELINE = ['pause', 'recovery']
@@ -65,7 +65,7 @@ export function unfinishedCause(
  * Returns the cause that leaves a limit unchecked because lost processes didn't report all of their work. Undefined if that work couldn't
  * have broken this limit.
  */
-export function unseenCause(expectation: MetricExpectation, { results, all }: Measurements): LimitCause | undefined {
+export function unseenCause(expectation: MetricExpectation, { results, all }: Chosen): LimitCause | undefined {
   const isSafe = isMetUpTo(valueAtWorst(expectation, results, all), expectation)
   return doubtAbout(all, (one, stage) => !(isSafe && mayHaveDoneMore(one)) && couldBreak(one, expectation, stage))
 }
