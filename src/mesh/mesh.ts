@@ -46,7 +46,7 @@ import { checkAcquaintance, checkMessage, checkOwn, checkProgress, isOfType } fr
 import { checkOptions } from './options.ts'
 import { listenWhenFree } from './transport/busy-port.ts'
 import { Gate } from './transport/connection-gate.ts'
-import { askListener, runToken } from './transport/echo.ts'
+import { askListener, runEchoKey } from './transport/echo.ts'
 import { type Node, startNode } from './transport/libp2p-node.ts'
 import { resolveListen } from './transport/listen.ts'
 import { normalizeSecret } from './transport/secret.ts'
@@ -172,12 +172,12 @@ class RunningMesh implements Mesh {
       onCrowd: (input) => this.#driver?.feed(input),
       onRefused: (...refusal) => this.#refused(...refusal),
     })
-    const token = runToken(parts.secret, run)
+    const key = runEchoKey(parts.secret, run)
     this.#successors = new Successors({
       peers: () => this.#peers.list(),
       agents: () => this.#peers.directory.agents.size + 1,
       isOwn: (address) => this.#peers.where.isOwn(address),
-      ask: (address) => askListener(address, token, this.#closing.signal),
+      ask: (address) => askListener(address, key, this.#closing.signal),
       join: (address) => this.#peers.join(address),
     })
     const member: Member = { peer: this.peerId, name, incarnation: this.incarnation }

@@ -10,7 +10,7 @@ import { barrierLimits } from '../../barrier/mod.ts'
 import { limits } from '../limits.ts'
 import type { PeerRecord, Records } from '../links/peer-records.ts'
 import { checkIntroduced, type Identity, type Introduced, type Introduction } from '../messages/wire.ts'
-import { echoToken, tryEcho } from '../transport/echo.ts'
+import { echoKey, tryEcho } from '../transport/echo.ts'
 import type { PeerInfo } from '../types.ts'
 import { isSameAddress, withPeer } from './addresses.ts'
 import { LARGE_PACKETS_LOST } from './dial-errors.ts'
@@ -201,8 +201,8 @@ export class Directory {
   async #answers(record: PeerRecord): Promise<boolean | undefined> {
     if (hasEnded(record)) return false
     const { dialer, secret } = this.#parts
-    const token = echoToken(secret, record.peer)
-    const trials = dialer.targets(record).map((address) => tryEcho(address, token, this.#closing.signal))
+    const key = echoKey(secret, record.peer)
+    const trials = dialer.targets(record).map((address) => tryEcho(address, key, this.#closing.signal))
     const echoes = await Promise.all(trials)
 
     if (echoes.includes('passed') || echoes.includes(LARGE_PACKETS_LOST)) return true

@@ -10,7 +10,7 @@ import { ipOf, isLoopback, withoutPeer } from '../discovery/addresses.ts'
 import { LARGE_PACKETS_LOST, type Unreached } from '../discovery/dial-errors.ts'
 import type { Dialer } from '../discovery/dialer.ts'
 import { limits } from '../limits.ts'
-import { type Echo, echoToken, tryEcho } from '../transport/echo.ts'
+import { type Echo, echoKey, tryEcho } from '../transport/echo.ts'
 import type { PathTrial } from '../types.ts'
 import type { PeerRecord } from './peer-records.ts'
 import type { PeersEvents } from './peers-types.ts'
@@ -188,7 +188,7 @@ export class Paths {
   async #echoAnew(record: PeerRecord, address: string): Promise<Echo> {
     const { book, secret } = this.#parts
     record.path.triedAt = steadyNow()
-    const echo = await tryEcho(address, echoToken(secret, record.peer), this.#closing.signal)
+    const echo = await tryEcho(address, echoKey(secret, record.peer), this.#closing.signal)
     // Otherwise a later outage of this peer would still be blamed on the MTU.
     if (echo === 'passed' && book.losesLargePackets(address)) {
       this.#acts.onPath?.({ type: 'path_tried', peer: record.peer, largePackets: echo })

@@ -28,7 +28,7 @@ import {
   wireVersion,
 } from '../messages/wire.ts'
 import type { Gate } from '../transport/connection-gate.ts'
-import { echoToken, runToken } from '../transport/echo.ts'
+import { echoKey, runEchoKey } from '../transport/echo.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { PathTrial, PeerInfo, RefuseReason } from '../types.ts'
 import { judgeHello } from './greeting.ts'
@@ -145,7 +145,7 @@ export class Peers {
       unlink: (record) => this.#unlink(record),
     })
     gate.open({
-      echoTokens: [echoToken(secret, peerId), runToken(secret, self.run)],
+      echoKeys: [echoKey(secret, peerId), runEchoKey(secret, self.run)],
       isOwn: (address) => this.where.isOwn(address),
       isBanned: (peer) => this.#records.get(peer)?.guard.banned ?? false,
       onRefused: (reason, from, expected, got) => events.onRefused(reason, from, expected, got),

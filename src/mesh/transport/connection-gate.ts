@@ -8,8 +8,8 @@ import { isHandshake } from './echo.ts'
 import { hasAnotherSecret, openingOf, peek } from './first-bytes.ts'
 
 export interface GateEvents {
-  /** The first bytes of a connection that only tries the path to this peer, or looks for its run. */
-  readonly echoTokens: readonly Buffer[]
+  /** A connection that only tries the path to this peer, or looks for its run, proves that it has one of these. */
+  readonly echoKeys: readonly Buffer[]
   /** This peer listens at that address. */
   isOwn(address: string): boolean
   isBanned(peer: string): boolean
@@ -27,7 +27,7 @@ export class Gate {
     // by itself would also refuse loopback and private addresses in some set-ups; here they are the rule.
     denyDialMultiaddr: (address) => this.#events?.isOwn(address.toString()) ?? false,
     denyInboundConnection: async (raw) => {
-      if (this.#events !== undefined && !(await isHandshake(raw, this.#events.echoTokens))) return true
+      if (this.#events !== undefined && !(await isHandshake(raw, this.#events.echoKeys))) return true
       const first = await peek(raw)
       if (first !== undefined && hasAnotherSecret(first, this.#opening)) {
         this.#events?.onRefused(

@@ -2,12 +2,13 @@
  * Tries the path to a peer's port with a large message. A handshake fits into small packets, so it also succeeds on a path that
  * drops large ones, and the first plan would then hang.
  *
- * A connection that begins with the peer's token gets its bytes sent back. It is a plain TCP connection of its own, because a lost
- * packet holds up everything behind it, and a second handshake for each pair of peers would slow down the start.
+ * An echo has a plain TCP connection of its own, because a lost packet holds up everything behind it, and a second handshake for each pair
+ * of peers would slow down the start. It begins with a question: a fresh number, signed with a key that comes from the mesh's secret. The
+ * peer answers with another signature of that number, and then sends back what it gets. So both prove that they have the key.
  */
 
 import { Buffer } from 'node:buffer'
-import { createHash } from 'node:crypto'
+import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { MultiaddrConnection, StreamMessageEvent } from '@libp2p/interface'
 import { atMost } from '../at-most.ts'
@@ -22,45 +23,55 @@ export type Echo = 'passed' | 'unknown' | Unreached
 /** Who listens at an address. `stranger`: another program or run, or a process that is too busy to answer. */
 export type Listener = 'this_run' | 'stranger' | 'nobody'
 
-const TOKEN_BYTES = 32
+const NUMBER_BYTES = 16
+/** The number and its signature. No handshake of libp2p begins with a message of this length. */
+const QUESTION_BYTES = 2 * NUMBER_BYTES
 
-/**
- * Returns a SHA-256 hash of the peer ID and the run's secret. A connection sends it to ask `peer` for an echo, which tests the
- * network path. Only holders of the secret can make it, and only that peer answers it.
- */
-export function echoToken(secret: Uint8Array, peer: string): Buffer {
+/** Returns the key for echoes of this peer. Only holders of the mesh's secret can make it, and only that peer answers to it. */
+export function echoKey(secret: Uint8Array, peer: string): Buffer {
   return createHash('sha256').update(`paceline echo ${peer}`).update(normalizeSecret(secret)).digest()
 }
 
-/** Returns the token that each peer of a run answers, and no peer of another run. No peer ID contains a space. */
-export function runToken(secret: Uint8Array, runId: string): Buffer {
-  return echoToken(secret, `run ${runId}`)
+/** Returns the key to which each peer of a run answers, and no peer of another run. No peer ID contains a space. */
+export function runEchoKey(secret: Uint8Array, runId: string): Buffer {
+  return echoKey(secret, `run ${runId}`)
+}
+
+function sign(key: Buffer, role: 'question' | 'answer', number: Uint8Array): Buffer {
+  return createHmac('sha256', key).update(role).update(number).digest().subarray(0, NUMBER_BYTES)
+}
+
+/** Returns the answer to the first bytes of an echo; undefined if none of these keys has signed them. */
+export function answerTo(question: Uint8Array, keys: readonly Buffer[]): Buffer | undefined {
+  const number = question.subarray(0, NUMBER_BYTES)
+  const key = keys.find((one) => timingSafeEqual(sign(one, 'question', number), question.subarray(NUMBER_BYTES)))
+  return key && sign(key, 'answer', number)
 }
 
 /**
- * Tells whether an incoming connection is a libp2p handshake, and not a test of the path. If its first bytes aren't a token, it leaves them
- * for the handshake. Otherwise it serves the echo to its end, and resolves to false. A token that isn't among `tokens` gets a single byte.
+ * Tells whether an incoming connection is a libp2p handshake, and not a test of the path. If its first bytes aren't a question, it leaves
+ * them for the handshake. Otherwise it serves the echo to its end, and resolves to false. A question for other `keys` gets a single byte.
  */
-export function isHandshake(raw: MultiaddrConnection, tokens: readonly Buffer[]): Promise<boolean> {
+export function isHandshake(raw: MultiaddrConnection, keys: readonly Buffer[]): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   let echoedBytes = 0
-  let isForThisPeer = false
+  let answer: Buffer | undefined
   let timer: NodeJS.Timeout | undefined
 
   const take = ({ data }: StreamMessageEvent): void => {
     const isFirst = echoedBytes === 0
-    if (isFirst && data.byteLength !== TOKEN_BYTES) {
+    if (isFirst && data.byteLength !== QUESTION_BYTES) {
       raw.removeEventListener('message', onMessage)
       raw.unshift(data)
       return resolve(true)
     }
-    if (isFirst) isForThisPeer = tokens.some((token) => token.equals(data.subarray()))
+    if (isFirst) answer = answerTo(data.subarray(), keys)
 
     // On a path that loses large packets, the end of the connection is stuck behind them.
     timer ??= setTimeout(resolve, limits.echoMs, false).unref()
     echoedBytes += data.byteLength
-    if (echoedBytes > TOKEN_BYTES + (isForThisPeer ? limits.echoBytes : 0)) return resolve(false)
-    raw.send(isForThisPeer ? data : Uint8Array.of(0))
+    if (echoedBytes > QUESTION_BYTES + (answer === undefined ? 0 : limits.echoBytes)) return resolve(false)
+    raw.send(isFirst ? (answer ?? Uint8Array.of(0)) : data)
   }
 
   const onMessage = (event: StreamMessageEvent): void => {
@@ -79,10 +90,10 @@ export function isHandshake(raw: MultiaddrConnection, tokens: readonly Buffer[])
 
 /**
  * Tests whether large packets reach the peer at `address`, by a message that the peer sends back. Never rejects. Time alone can't tell lost
- * packets from a slow peer or a slow line. So large packets count as lost only if the peer answers the token on one new connection after
+ * packets from a slow peer or a slow line. So large packets count as lost only if the peer answers the question on one new connection after
  * the other, while no byte of any large message comes back.
  */
-export async function tryEcho(address: string, token: Buffer, stop: AbortSignal): Promise<Echo> {
+export async function tryEcho(address: string, key: Buffer, stop: AbortSignal): Promise<Echo> {
   const over = new AbortController()
   const end = Promise.withResolvers<Echo>()
   const giveUp = (): void => end.resolve('unknown')
@@ -94,7 +105,7 @@ export async function tryEcho(address: string, token: Buffer, stop: AbortSignal)
       const socket = await openSocket(address, limits.echoConnectMs, over.signal)
       hasOpened = true
       socket.on('close', giveUp)
-      if (!(await answersToken(socket, token))) return ANOTHER_PEER
+      if (!(await hasKey(socket, key))) return ANOTHER_PEER
       if (stalls >= limits.echoStallsMax) return LARGE_PACKETS_LOST
 
       stalls += 1
@@ -121,8 +132,8 @@ export async function tryEcho(address: string, token: Buffer, stop: AbortSignal)
   return echo ?? 'unknown'
 }
 
-/** Sends the run's token to an address, and returns who listens there. This needs no handshake, and no node logs it. Never rejects. */
-export async function askListener(address: string, token: Buffer, stop: AbortSignal): Promise<Listener> {
+/** Asks who listens at an address. `key`: from `runEchoKey`. This needs no handshake, and no node logs it. Never rejects. */
+export async function askListener(address: string, key: Buffer, stop: AbortSignal): Promise<Listener> {
   if (stop.aborted) return 'nobody'
   const over = new AbortController()
   const giveUp = (): void => over.abort()
@@ -131,7 +142,7 @@ export async function askListener(address: string, token: Buffer, stop: AbortSig
   try {
     const socket = await openSocket(address, limits.connectMs, over.signal)
     const closed = new Promise((resolve) => socket.once('close', () => resolve(false)))
-    const isOurs = await atMost(limits.dialMs, Promise.race([answersToken(socket, token), closed]))
+    const isOurs = await atMost(limits.dialMs, Promise.race([hasKey(socket, key), closed]))
     return isOurs ? 'this_run' : 'stranger'
   } catch {
     return 'nobody'
@@ -141,7 +152,11 @@ export async function askListener(address: string, token: Buffer, stop: AbortSig
   }
 }
 
-function answersToken(socket: Socket, token: Buffer): Promise<boolean> {
-  socket.write(token)
-  return new Promise((resolve) => socket.once('data', (data: Buffer) => resolve(token.equals(data))))
+/** Asks the first question of an echo, and tells whether the answer is right. */
+function hasKey(socket: Socket, key: Buffer): Promise<boolean> {
+  const number = randomBytes(NUMBER_BYTES)
+  socket.write(Buffer.concat([number, sign(key, 'question', number)]))
+  return new Promise((resolve) =>
+    socket.once('data', (data: Buffer) => resolve(sign(key, 'answer', number).equals(data))),
+  )
 }

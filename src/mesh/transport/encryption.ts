@@ -5,6 +5,8 @@
  */
 
 import { createCipheriv, createDecipheriv, createSecretKey, getFips, type KeyObject } from 'node:crypto'
+import type { ICryptoInterface } from '@chainsafe/libp2p-noise'
+import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto'
 import type { ConnectionEncrypter } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { MeshError } from '../errors.ts'
@@ -13,8 +15,6 @@ import { type Components, keyedNoise } from './keyed-noise.ts'
 
 /** Bytes in one piece, or in several that are used as one. */
 type Parts = Uint8Array | Uint8ArrayList
-
-type Cipher = (data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array, into?: Uint8Array) => Parts
 
 const ALGORITHM = 'chacha20-poly1305'
 const TAG_BYTES = 16
@@ -33,21 +33,25 @@ export function checkCipher(): void {
   }
 }
 
+/** The functions of Noise, with our cipher for long messages. */
+export const thriftyCrypto: ICryptoInterface = {
+  ...defaultCrypto,
+  chaCha20Poly1305Encrypt: (data, ...rest) =>
+    data.byteLength < SHORT_BYTES ? defaultCrypto.chaCha20Poly1305Encrypt(data, ...rest) : seal(data, ...rest),
+  chaCha20Poly1305Decrypt: (data, nonce, extra, key, into) =>
+    data.byteLength < SHORT_BYTES
+      ? defaultCrypto.chaCha20Poly1305Decrypt(data, nonce, extra, key, into)
+      : open(data, nonce, extra, key),
+}
+
 /**
- * Returns the mesh's Noise encryption, patched to need less CPU time for each message. If a version of noise lacks the private members that
- * this needs, it is used as shipped; a test then fails.
+ * Returns the mesh's Noise encryption, which needs less CPU time for each message. If a version of noise lacks the private decoder, that
+ * is used as shipped; a test then fails.
  */
 export function thriftyNoise(secret: Uint8Array): (components: Components) => ConnectionEncrypter {
-  const create = keyedNoise(secret)
+  const create = keyedNoise(secret, thriftyCrypto)
   return (components) => {
     const encrypter = create(components)
-    if (hasCiphers(encrypter)) {
-      const { encrypt, decrypt } = encrypter.crypto
-      encrypter.crypto.encrypt = (data, nonce, extra, key) =>
-        data.byteLength < SHORT_BYTES ? encrypt(data, nonce, extra, key) : seal(data, nonce, extra, key)
-      encrypter.crypto.decrypt = (data, nonce, extra, key, into) =>
-        data.byteLength < SHORT_BYTES ? decrypt(data, nonce, extra, key, into) : open(data, nonce, extra, key)
-    }
     const inbound = encrypter.secureInbound.bind(encrypter)
     const outbound = encrypter.secureOutbound.bind(encrypter)
     encrypter.secureInbound = async (stream, options) => patient(await inbound(stream, options))
@@ -106,8 +110,4 @@ function open(data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array
   const plain = decipher.update(sealed.subarray(0, end))
   decipher.final()
   return plain
-}
-
-function hasCiphers(encrypter: object): encrypter is { readonly crypto: { encrypt: Cipher; decrypt: Cipher } } {
-  return 'crypto' in encrypter && hasMembers(encrypter.crypto, { encrypt: 'function', decrypt: 'function' })
 }

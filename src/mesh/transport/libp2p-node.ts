@@ -4,9 +4,9 @@ import { createHash } from 'node:crypto'
 import worker from 'node:worker_threads'
 import { type GossipSub, gossipsub } from '@chainsafe/libp2p-gossipsub'
 import type { FastMsgIdFn } from '@chainsafe/libp2p-gossipsub/types'
-import { type Identify, identify } from '@libp2p/identify'
-import type { Libp2p, PrivateKey } from '@libp2p/interface'
+import { type Libp2p, type PrivateKey, serviceCapabilities } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
+import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import { allMessages } from '../all-messages.ts'
@@ -18,14 +18,12 @@ import type { MeshOptions } from '../types.ts'
 import { withConnectTimeout } from './connect-timeout.ts'
 import type { Gate } from './connection-gate.ts'
 import { checkCipher, thriftyNoise } from './encryption.ts'
-import { thriftyYamux } from './muxer.ts'
-import { withWholePackets } from './packets.ts'
 
 export type Node = Libp2p<Services>
 type Settings = Libp2pOptions<Services>
 
 interface Services extends Record<string, unknown> {
-  readonly identify: Identify
+  readonly withoutIdentify: object
   readonly pubsub: GossipSub
   readonly listeners: { add(address: Multiaddr): Promise<void>; addresses(): Multiaddr[] }
 }
@@ -66,20 +64,19 @@ export async function startNode(
       addresses: { listen },
       transports: [
         withConnectTimeout(
-          withWholePackets(
-            tcp({
-              inboundSocketInactivityTimeout: idle,
-              outboundSocketInactivityTimeout: idle,
-              dialOpts: { noDelay: true },
-              listenOpts: { noDelay: true },
-              backlog: limits.peersMax,
-            }),
-          ),
+          tcp({
+            inboundSocketInactivityTimeout: idle,
+            outboundSocketInactivityTimeout: idle,
+            dialOpts: { noDelay: true },
+            listenOpts: { noDelay: true },
+            backlog: limits.peersMax,
+          }),
           book,
         ),
       ],
       connectionEncrypters: [thriftyNoise(secret)],
-      streamMuxers: [thriftyYamux()],
+      // The barrier core checks whether peers are alive; a keep-alive would only wake idle ones.
+      streamMuxers: [yamux({ enableKeepAlive: false, maxInboundStreams: limits.streamsPerConnection })],
       connectionGater: gate.gater,
       connectionManager: {
         maxConnections: 2 * limits.peersMax,
@@ -97,8 +94,8 @@ export async function startNode(
       },
       connectionMonitor: { enabled: false },
       services: {
-        // Gossipsub demands it, but is told its peers (messages/gossip-links.ts). On a host with hundreds of addresses it fails.
-        identify: identify({ timeout: limits.patientDialMs, runOnConnectionOpen: false }),
+        // Gossipsub demands the service identify, but never needs it: it is told its peers (messages/gossip-links.ts).
+        withoutIdentify: () => ({ [serviceCapabilities]: ['@libp2p/identify'] }),
         listeners: ({ transportManager }) => ({
           add: (address) => transportManager.listen([address]),
           addresses: () => transportManager.getAddrs(),

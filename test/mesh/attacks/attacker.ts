@@ -1,14 +1,15 @@
 /** A raw libp2p peer that can send anything to nodes. */
 
 import { type GossipSub, gossipsub } from '@chainsafe/libp2p-gossipsub'
-import { identify } from '@libp2p/identify'
-import type { Connection, Libp2p, Stream } from '@libp2p/interface'
+import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto'
+import { type Connection, type Libp2p, type Stream, serviceCapabilities } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { protocols } from '../../../src/mesh/limits.ts'
 import { decodeBody, encodeFrame, FrameReader } from '../../../src/mesh/messages/frames.ts'
+import { gossipLinks } from '../../../src/mesh/messages/gossip-links.ts'
 import { type Hello, wireVersion } from '../../../src/mesh/messages/wire.ts'
 import { keyedNoise } from '../../../src/mesh/transport/keyed-noise.ts'
 import { userKey } from '../../../src/mesh/transport/user-key.ts'
@@ -36,13 +37,17 @@ export class Attacker implements AsyncDisposable {
     const node = await createLibp2p({
       addresses: { listen: [] },
       transports: [tcp()],
-      connectionEncrypters: [keyedNoise(secret)],
+      connectionEncrypters: [keyedNoise(secret, defaultCrypto)],
       streamMuxers: [yamux({ maxOutboundStreams: 100_000 })],
       connectionGater: { denyDialMultiaddr: () => false },
       connectionManager: { reconnectRetries: 0 },
       services: {
-        identify: identify(),
-        pubsub: gossipsub({ allowPublishToZeroTopicPeers: true, maxOutboundBufferSize: Number.POSITIVE_INFINITY }),
+        withoutIdentify: () => ({ [serviceCapabilities]: ['@libp2p/identify'] }),
+        pubsub: gossipsub({
+          fallbackToFloodsub: false,
+          allowPublishToZeroTopicPeers: true,
+          maxOutboundBufferSize: Number.POSITIVE_INFINITY,
+        }),
       },
     })
     const attacker = new Attacker(node)
@@ -64,18 +69,11 @@ export class Attacker implements AsyncDisposable {
     return await connection.newStream(protocol, { maxOutboundStreams: 100_000 })
   }
 
-  /** Protocols that a node announces. */
-  async protocolsOf(address: string): Promise<string[]> {
-    const known = new Promise<string[]>((resolve) => {
-      this.node.addEventListener('peer:identify', ({ detail }) => resolve(detail.protocols), { once: true })
-    })
-    await this.dial(address)
-    return await known
-  }
-
   /** Resolves when the node listens to the topic. */
   async hearsOf(topic: string): Promise<void> {
     const { pubsub } = this.node.services
+    const links = gossipLinks(this.node, () => undefined)
+    for (const connection of this.node.getConnections()) links.start(connection)
     pubsub.subscribe(topic)
     while (pubsub.getSubscribers(topic).length === 0) await once(pubsub, 'subscription-change')
   }

@@ -126,8 +126,7 @@ describe.concurrent('noise', () => {
     await using world = await World.create()
     const { walk, leader, peers } = await underWay(world)
     await using probe = await Attacker.create()
-    const spoken = await probe.protocolsOf(leader.address)
-    expect(spoken).toEqual(expect.arrayContaining([protocols.peer, protocols.client, '/ipfs/id/1.0.0']))
+    const spoken = [protocols.peer, protocols.client, ...probe.node.services.pubsub.protocols]
     const prng = new Prng(1)
     const randomBytes = (length: number) => Uint8Array.from({ length }, () => prng.int(0, 255))
     for (const protocol of spoken) {

@@ -3,7 +3,7 @@
 import { expect, it, vi } from 'vitest'
 import { withoutPeer } from '../../../src/mesh/discovery/addresses.ts'
 import { generateSecret } from '../../../src/mesh/mod.ts'
-import { askListener, runToken } from '../../../src/mesh/transport/echo.ts'
+import { askListener, runEchoKey } from '../../../src/mesh/transport/echo.ts'
 import { barrierPlan, Walk } from '../barriers.ts'
 import { led, met, World } from '../helpers.ts'
 
@@ -62,8 +62,8 @@ it('the greeting tells this run from another run, another secret and a free port
   const addresses = peers.map(({ address }) => address)
   await peers.at(-1)?.mesh.close()
 
-  const token = runToken(alone.secret, world.runId)
-  const listeners = addresses.map((address) => askListener(address, token, new AbortController().signal))
+  const key = runEchoKey(alone.secret, world.runId)
+  const listeners = addresses.map((address) => askListener(address, key, new AbortController().signal))
   expect(await Promise.all(listeners)).toEqual(['this_run', 'stranger', 'stranger', 'stranger', 'nobody'])
   await Promise.all(peers.map(({ mesh }) => mesh.close()))
   expect(peers.flatMap((peer) => peer.of('refused'))).toEqual([])

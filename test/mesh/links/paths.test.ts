@@ -5,10 +5,18 @@ import { AddressBook } from '../../../src/mesh/discovery/address-book.ts'
 import type { Dialer } from '../../../src/mesh/discovery/dialer.ts'
 import { Paths } from '../../../src/mesh/links/paths.ts'
 import { PeerRecord } from '../../../src/mesh/links/peer-records.ts'
+import { answerTo, echoKey } from '../../../src/mesh/transport/echo.ts'
 import { userKey } from '../../../src/mesh/transport/user-key.ts'
 
 it('reports that a path carries large packets again, so that a later outage is not blamed on the MTU', async () => {
-  await using server = createServer((socket) => socket.on('error', () => {}).pipe(socket))
+  const keys = [echoKey(userKey().secret, 'peer')]
+  await using server = createServer((socket) => {
+    socket.on('error', () => {})
+    socket.once('data', (question: Buffer) => {
+      socket.write(answerTo(question, keys) ?? '')
+      socket.pipe(socket)
+    })
+  })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const address = `/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`
 

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { limits } from '../../../src/mesh/limits.ts'
 import { generateSecret } from '../../../src/mesh/mod.ts'
-import { type Echo, echoToken, tryEcho } from '../../../src/mesh/transport/echo.ts'
+import { answerTo, type Echo, echoKey, tryEcho } from '../../../src/mesh/transport/echo.ts'
 import { World } from '../helpers.ts'
 
 vi.mock('../../../src/mesh/limits.ts', async (load) => {
@@ -14,31 +14,51 @@ vi.mock('../../../src/mesh/limits.ts', async (load) => {
   return { ...real, limits: { ...real.limits, echoAgainMs: 50 } }
 })
 
-const TOKEN = echoToken(Buffer.from(generateSecret()), 'peer')
+const KEY = echoKey(Buffer.from(generateSecret()), 'peer')
 const never = new AbortController().signal
 
-async function tryServer(answer: (socket: Socket, data: Buffer) => unknown): Promise<Echo> {
+/** `answer` gets what a peer would send back. Without `hasKey`, that is all the server's input. */
+async function tryServer(
+  answer: (socket: Socket, data: Buffer, isFirst: boolean) => unknown,
+  hasKey = true,
+): Promise<Echo> {
   await using server = createServer({ noDelay: true }, (socket) => {
-    socket.on('error', () => {}).on('data', (data: Buffer) => answer(socket, data))
+    socket
+      .on('error', () => {})
+      .on('data', (data: Buffer) => {
+        const isFirst = socket.bytesRead === data.length
+        answer(socket, isFirst && hasKey ? (answerTo(data, [KEY]) ?? data) : data, isFirst)
+      })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  return await tryEcho(`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`, TOKEN, never)
+  return await tryEcho(`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`, KEY, never)
 }
 
-it('a peer answers only its own token with the secret, and logs no refusal for that', async () => {
+it('a peer answers only to its own key, made from the secret, and logs no refusal for that', async () => {
   await using world = await World.create()
   const secret = Buffer.from(generateSecret())
   const a = await world.peer('a', { secret, listen: ['/ip4/127.0.0.1/tcp/0'] })
 
-  expect(await tryEcho(a.address, echoToken(secret, a.mesh.peerId), never)).toBe('passed')
+  expect(await tryEcho(a.address, echoKey(secret, a.mesh.peerId), never)).toBe('passed')
   expect(a.of('refused')).toEqual([])
-  expect(await tryEcho(a.address, echoToken(Buffer.from(generateSecret()), a.mesh.peerId), never)).not.toBe('passed')
-  expect(await tryEcho(a.address, echoToken(secret, 'another'), never)).not.toBe('passed')
+  expect(await tryEcho(a.address, echoKey(Buffer.from(generateSecret()), a.mesh.peerId), never)).not.toBe('passed')
+  expect(await tryEcho(a.address, echoKey(secret, 'another'), never)).not.toBe('passed')
 })
 
 it('large packets are lost if only small messages come back', async () => {
-  const echo = await tryServer((socket, data) => data.equals(TOKEN) && socket.write(data))
+  const echo = await tryServer((socket, data, isFirst) => isFirst && socket.write(data))
   expect(echo).toMatchObject({ kind: 'large_packets' })
+})
+
+it('a server that only returns its input is no peer, and never sees the key or the same question twice', async () => {
+  const questions: string[] = []
+  const mirror = (socket: Socket, data: Buffer): void => {
+    questions.push(data.toString('hex'))
+    socket.write(data)
+  }
+  for (const _ of [1, 2]) expect(await tryServer(mirror, false)).toMatchObject({ kind: 'other_peer' })
+
+  expect(new Set([...questions, KEY.toString('hex')]).size).toBe(3)
 })
 
 it('a busy peer passes', async () => {

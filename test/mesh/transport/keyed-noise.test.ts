@@ -1,6 +1,7 @@
 /** The handshake itself needs the key. The name under which it is offered is public, and protects nothing. */
 
 import { noise } from '@chainsafe/libp2p-noise'
+import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto'
 import type { ConnectionEncrypter } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
@@ -13,13 +14,15 @@ type Create = (components: Components) => ConnectionEncrypter
 
 const secret = Buffer.from(generateSecret())
 
+const withKey = (key: Uint8Array): Create => keyedNoise(key, defaultCrypto)
+
 function underOurName(create: Create): Create {
   return (components) => Object.assign(create(components), { protocol: protocolOf(secret) })
 }
 
 /** Keeps only the part of the key that is in the hash of the handshake. */
 function withPlainKeys(components: Components): ConnectionEncrypter {
-  return Object.assign(keyedNoise(secret)(components), { crypto: Reflect.get(noise()(components), 'crypto') })
+  return Object.assign(withKey(secret)(components), { crypto: Reflect.get(noise()(components), 'crypto') })
 }
 
 async function connects(dialer: Create, listener: Create): Promise<boolean> {
@@ -37,14 +40,14 @@ async function connects(dialer: Create, listener: Create): Promise<boolean> {
 }
 
 it('connects peers with the same key', async () => {
-  expect(await connects(keyedNoise(secret), keyedNoise(secret))).toBe(true)
+  expect(await connects(withKey(secret), withKey(secret))).toBe(true)
 })
 
 it.each([
-  ['has another key', underOurName(keyedNoise(Buffer.from(generateSecret())))],
+  ['has another key', underOurName(withKey(Buffer.from(generateSecret())))],
   ['has no key', underOurName(noise())],
   ["doesn't derive the connection's keys from ours", withPlainKeys],
 ])('fails in both directions with a peer that %s', async (_, other) => {
-  expect(await connects(other, keyedNoise(secret))).toBe(false)
-  expect(await connects(keyedNoise(secret), other)).toBe(false)
+  expect(await connects(other, withKey(secret))).toBe(false)
+  expect(await connects(withKey(secret), other)).toBe(false)
 })

@@ -1,7 +1,7 @@
 /**
  * The mesh replaces some private members of libp2p's packages, but only in versions whose internals it recognises.
  * These tests fail for other versions, so that no limit disappears unnoticed. thrift.test.ts does the same for
- * encryption and packets.
+ * encryption.
  */
 
 import { Socket } from 'node:net'
@@ -86,7 +86,6 @@ it('peers only gossip while they are told to', async () => {
   await withPair(async (a, b) => {
     const topic = topicOf(RUN)
     const links = gossipLinks(a, () => undefined)
-    const identify = vi.spyOn(a.services.identify, 'identify')
     for (const node of [a, b]) node.services.pubsub.subscribe(topic)
     links.start(await a.dial(b.getMultiaddrs()))
     await vi.waitUntil(() => a.services.pubsub.getSubscribers(topic).length > 0, { timeout: 20_000 })
@@ -94,7 +93,31 @@ it('peers only gossip while they are told to', async () => {
     links.stop(b.peerId)
 
     expect(a.services.pubsub.getPeers()).toEqual([])
-    expect(identify).not.toHaveBeenCalled()
+  })
+})
+
+it('gossip goes on over a second connection if the first one breaks', async () => {
+  await withPair(async (a, b) => {
+    const topic = topicOf(RUN)
+    const received = vi.fn()
+    b.services.pubsub.addEventListener('message', received)
+    for (const node of [a, b]) node.services.pubsub.subscribe(topic)
+    const openOf = (node: Node) => () => node.getConnections().find(({ status }) => status === 'open')
+    gossipLinks(b, openOf(b))
+    const first = await a.dial(b.getMultiaddrs())
+    gossipLinks(a, openOf(a)).start(first)
+    await vi.waitUntil(() => a.services.pubsub.getSubscribers(topic).length > 0, { timeout: 20_000 })
+
+    await a.dial(b.getMultiaddrs(), { force: true })
+    const forgotten = vi.spyOn(b.services.pubsub as unknown as { removePeer(): void }, 'removePeer')
+    first.abort(new Error('broken'))
+
+    const arrives = async (): Promise<boolean> => {
+      await a.services.pubsub.publish(topic, new Uint8Array(10))
+      return received.mock.calls.length > 0 && b.getConnections().length === 1
+    }
+    await vi.waitUntil(arrives, { timeout: 20_000 })
+    expect(forgotten).not.toHaveBeenCalled()
   })
 })
 
@@ -124,15 +147,15 @@ it.each(['opener', 'other side'])('small messages of the %s of a stream get no w
     to?.addEventListener('message', ({ data }) => {
       bytes += data.byteLength
     })
-    const write = vi.spyOn(Socket.prototype, 'write')
+    const writes = [vi.spyOn(Socket.prototype, '_write'), vi.spyOn(Socket.prototype, '_writev')]
     try {
       for (let sent = 1; sent <= MESSAGES; sent += 1) {
         from?.send(new Uint8Array(1000))
         await vi.waitUntil(() => bytes === sent * 1000, { timeout: 20_000, interval: 1 })
       }
-      expect(write.mock.calls.length).toBeLessThan(MESSAGES * 1.5)
+      expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThan(MESSAGES * 1.5)
     } finally {
-      write.mockRestore()
+      for (const write of writes) write.mockRestore()
     }
   })
 })

@@ -1,6 +1,6 @@
 /**
- * The cost of a message between two peers. src/mesh/{packets,encryption}.ts replace private members of libraries to
- * reduce it. This test fails if a new version no longer has them.
+ * The cost of a message between two peers. src/mesh/transport/encryption.ts reduces it, partly through a private member of noise.
+ * This test fails if a new version no longer has that.
  */
 
 import { Buffer } from 'node:buffer'
