@@ -1,10 +1,10 @@
 # Purpose: watch three agents of different speeds pass five stages in step. No agent begins a stage before all have finished the one before.
 # Prerequisites: none; works in the temp folder, which nodes may use by default.
 # Command: paceline run examples/five-stages.yaml --agents 3 --slow agent-2@every=1s --slow agent-3@every=2s
-# Look for: a line for each barrier that says who waited for whom. Then try --kill leader@read with --set barrier.type=majority.
+# Look for: a line for each barrier that says who waited for whom. Then try --kill leader@read with --set barrier=majority.
 
 target: /tmp/paceline/five-stages
-barrier: { type: all_or_nothing } # or majority, or best_effort
+barrier: all_or_nothing # or majority, or best_effort
 io_rate: 20 # a light load, because this plan is about its barriers
 
 prepare:

@@ -2,6 +2,7 @@
 
 export {
   RunError,
+  type RunEvent,
   type RunPlanOptions,
   type RunProgress,
   type RunResult,

@@ -210,9 +210,11 @@ export function planJsonSchema(): string {
 /** Strict validators refuse the keywords that only the parser and the manual know, and warn about lists of types. */
 function standard(key: string, value: JsonSchema | null): unknown {
   if (key === 'properties' || key === 'default' || value?.constructor !== Object) return value
-  const { kind: _, anyway: __, ignored: ___, anyCase, ...known } = value
+  const { kind: _, anyway: __, ignored: ___, shortFor: ____, anyCase, ...known } = value
   if (anyCase === true && known.enum !== undefined) {
-    known.enum = [...new Set([...known.enum, ...known.enum.map((word) => String(word).toUpperCase())])]
+    const words = known.enum.map(String)
+    const joined = words.map((word) => word.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase()))
+    known.enum = [...new Set([...words, ...words.map((word) => word.toUpperCase()), ...joined])]
   }
 
   const { type, ...rest } = known

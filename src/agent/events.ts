@@ -209,3 +209,6 @@ export const logLineFields = {
   run: text.describe('the run ID'),
   peer: text.describe('name of the agent that wrote the line'),
 }
+
+/** One line of a JSON log. */
+export type LogLine = LogEvent & Readonly<z.infer<z.ZodObject<typeof logLineFields>>>

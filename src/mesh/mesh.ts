@@ -269,8 +269,8 @@ class RunningMesh implements Mesh {
     return await Promise.all(all.map((peer) => this.#peers.tryPath(peer)))
   }
 
-  awaitsLocalPeer(): boolean {
-    return this.#peers.directory.isConnecting(true)
+  awaitsBusyPeer(): boolean {
+    return this.#book.handshakes > 0 || this.#peers.directory.isConnecting(true)
   }
 
   sharesHost(peerId: string): boolean {

@@ -177,8 +177,8 @@ export interface Mesh {
   joinNow?(): void
   /** Tries the paths to these peers and to those that this one keeps links to, and connects to them. Throws MeshError with code `MESH_VALUE` for a wrong address. */
   tryPaths?(peers: readonly { readonly peer: string; readonly addrs: readonly string[] }[]): Promise<PathTrial[]>
-  /** True while a process of this run on this host is being dialled or greeted: it exists, but may lack CPU time. */
-  awaitsLocalPeer?(): boolean
+  /** True while a process that exists hasn't answered yet: it has accepted a connection, or is of this run and host. It may lack CPU time. */
+  awaitsBusyPeer?(): boolean
   /** How long a peer of this host may be silent because so many share its cores; 0 if there are few. */
   crowdedMs?(): number
   /** True for another process of this run that was found on this host. */

@@ -91,6 +91,16 @@ describe('programs of docs/reference/library.md', () => {
       expect(run(project, program, ...flags, 'program.ts')).toMatch(/^ok$/m)
   })
 
+  it('the chaos tests in examples/ pass', { timeout: 240_000 }, async () => {
+    const examples = path.join(project, 'node_modules/paceline/examples')
+    await cp(path.join(examples, 'chaos.test.ts'), path.join(project, 'chaos.test.ts'))
+    const plan = readFileSync(path.join(examples, 'five-stages.yaml'), 'utf8')
+    await writeFile(path.join(project, 'five-stages.yaml'), plan.replace('/tmp/paceline', project))
+
+    const vitest = [process.execPath, path.join(root, 'node_modules/vitest/vitest.mjs'), 'run', 'chaos.test.ts']
+    expect(run(project, 'env', 'NO_COLOR=1', ...vitest)).toMatch(/Tests +2 passed/)
+  })
+
   it.each(hasDeno ? (['node', 'deno'] as const) : (['node'] as const))(
     'run on %s',
     { tags: ['soak'], timeout: 240_000 },

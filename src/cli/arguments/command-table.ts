@@ -33,6 +33,7 @@ import {
   out,
   pages,
   planFile,
+  policies,
   port,
   proxy,
   runId,
@@ -153,7 +154,7 @@ export const run = command({
     ...faultsRuleOut('attach'),
     ...hostRules(['ssh'], ['attach']),
   ],
-  notes: [`${planFile} Without a plan, a short example runs.`, ctrlC, exitCodes],
+  notes: [`${planFile} Without a plan, a short example runs.`, policies, ctrlC, exitCodes],
 })
 
 const replay = command({
@@ -315,7 +316,7 @@ const submit = command({
     followsAsItIs,
     skipsPrepare,
   ],
-  notes: [planFile, `${ctrlC} Ctrl-C cancels a plan that is still waiting for agents.`, exitCodes],
+  notes: [planFile, policies, `${ctrlC} Ctrl-C cancels a plan that is still waiting for agents.`, exitCodes],
 })
 
 const status = command({
@@ -379,7 +380,7 @@ const validate = command({
     json,
   },
   rules: [skipsPrepare],
-  notes: [planFile, 'Exit codes: 0 valid; 2 not valid.'],
+  notes: [planFile, policies, 'Exit codes: 0 valid; 2 not valid.'],
 })
 
 const meet = command({

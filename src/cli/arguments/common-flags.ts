@@ -123,7 +123,11 @@ export const client = {
   peer: repeatable('ADDRESS', address, 'address of an agent: a multiaddr or HOST:PORT; may be repeated'),
   secretFile,
   noMdns,
-  wait: flag('SECONDS', seconds.prefault('5'), 'how long to look for a running agent (default: 5)'),
+  wait: flag(
+    'SECONDS',
+    seconds.prefault('5'),
+    'how long to look for a running agent (default: 5). A --peer that is only busy gets 25 s more',
+  ),
 }
 /** Declares the repeatable flag `--allow URI-PREFIX` with this help text. */
 export const allow = (help: string) => repeatable('URI-PREFIX', uriPrefix, help, Number.POSITIVE_INFINITY)
@@ -390,4 +394,7 @@ export const exitCodes =
   'with another plan; 5 excluded (node --once); 6 the agents cannot be reached any more; 7 an expectation of the ' +
   'plan is not met, or a promise is broken; 8 data was lost; 130 interrupted.'
 export const planFile = 'PLAN.yaml is a file or a pipe; - is standard input.'
+export const policies =
+  'The barrier policy says when the agents go on after a stage: all_or_nothing (default) if all are ready, majority if more than half are, ' +
+  'and best_effort with whoever is left. Choose it with "barrier: majority" in the plan, or with --set barrier=majority.'
 export const ctrlC = 'The first Ctrl-C aborts the plan cleanly; the second quits at once.'

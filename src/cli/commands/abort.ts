@@ -15,12 +15,10 @@ import { printable } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { PeerFolder } from '../launch/remote/remote-peer.ts'
 import { loadOpenRuns, loadRun } from '../launch/remote/run-state.ts'
-import { joinAsClient } from '../session/mesh-options.ts'
+import { BUSY_PEER_MS, joinAsClient } from '../session/mesh-options.ts'
 import { printJson } from '../terminal/json.ts'
 import { say } from '../terminal/say.ts'
 
-/** The load that is to be aborted may leave its agent little CPU time for a handshake. */
-const BUSY_PEER_MS = 25_000
 /** After the first login, the other hosts get this long before the agents in reach are told. */
 const OTHER_HOSTS_MS = 300
 

@@ -13,6 +13,8 @@ import { say } from '../terminal/say.ts'
 import { noPeerError, type Search } from './no-peer.ts'
 
 const STARTING_POLL_MS = 1000
+/** A load may leave its agent little CPU time for a handshake. */
+export const BUSY_PEER_MS = 25_000
 
 /**
  * Reads the key of a mesh from a file; null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError
@@ -51,8 +53,8 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
 /**
  * Joins a run as a client and waits until one of its peers is found; the caller closes the mesh. Throws a PacelineError
  * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search when it settles.
- * `busyPeerMs`: further time for a peer of this host that is running but hasn't answered yet. `isStarting`: `wait` only begins once
- * this is false.
+ * `busyPeerMs`: further time for a peer that is running but hasn't answered yet; by default, only a named peer gets some. `isStarting`:
+ * `wait` only begins once this is false.
  */
 export async function joinAsClient(
   flags: ClientFlags & Pick<Search, 'hosts'> & { readonly busyPeerMs?: number; readonly isStarting?: () => boolean },
@@ -80,13 +82,18 @@ export async function joinAsClient(
   const stopListening = mesh.onEvent((event) => {
     if (event.type === 'refused') refused.push(event)
   })
-  const { wait, busyPeerMs = 0 } = flags
+  const isNamed = flags.peer.length > 0 && flags.hosts === undefined
+  const { wait, busyPeerMs = isNamed ? BUSY_PEER_MS : 0 } = flags
   if (flags.isStarting !== undefined) await whileStarting(mesh, flags.isStarting, stop)
-  const isFound =
-    (await waitForAgent(mesh, wait, stop)) ||
-    (busyPeerMs > 0 && mesh.awaitsLocalPeer?.() === true && (await waitForAgent(mesh, busyPeerMs, stop)))
+
+  let isFound = await waitForAgent(mesh, wait, stop)
+  const isBusy = !isFound && busyPeerMs > 0 && mesh.awaitsBusyPeer?.() === true
+  if (isBusy) {
+    if (isNamed) say(`The peer is there, but hasn't answered yet. Waiting up to ${busyPeerMs / 1000} s more.`)
+    isFound = await waitForAgent(mesh, busyPeerMs, stop)
+  }
   stopListening()
   if (isFound) return mesh
   await mesh.close()
-  throw noPeerError({ ...flags, hasSecret: key !== null, refused })
+  throw noPeerError({ ...flags, wait: isBusy ? wait + busyPeerMs : wait, hasSecret: key !== null, refused })
 }

@@ -63,7 +63,7 @@ function unfitKind(value: unknown): string | undefined {
  * Returns the result of a group's `meet` from the decision that released it: each member's data, and who has joined or was lost. Returns
  * (and doesn't throw) the error `OUT_OF_STEP` if the members agreed on no label, or the member `name` came with another one.
  */
-export function meetingOf({ group, reports }: ReleaseDecision, name: string): Meeting<unknown> | GroupError {
+export function meetingOf({ group, reports, leader }: ReleaseDecision, name: string): Meeting<unknown> | GroupError {
   const label = group?.meeting?.label ?? null
   if (group?.meeting == null || label === null) {
     return new GroupError('OUT_OF_STEP', 'The members met with different labels')
@@ -86,6 +86,7 @@ export function meetingOf({ group, reports }: ReleaseDecision, name: string): Me
     number: group.meetings,
     data,
     members: [...data.keys()],
+    leader,
     joined: [...joined],
     lost: lost.map((one) => ({ ...one })),
   }

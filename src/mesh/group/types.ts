@@ -41,6 +41,8 @@ export interface Meeting<T> {
   readonly data: ReadonlyMap<string, T>
   /** Sorted names. */
   readonly members: readonly string[]
+  /** The member that has decided this meeting. It may have been lost since. */
+  readonly leader: string
   /** Those who weren't at the last meeting. */
   readonly joined: readonly string[]
   /** Those who were at the last meeting, and aren't at this one. */

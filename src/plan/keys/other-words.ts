@@ -48,6 +48,7 @@ const advice: Readonly<Record<string, string>> = {
   'AWS_REGION in the environment, or --env-file': 'region s3region',
   'an --endpoint that starts with https://': 'tls ssl',
   'a stage with type: fio': 'ioengine',
+  '"barrier: majority", or all_or_nothing or best_effort': 'barrier_policy barrier_type barriers quorum',
 }
 
 /** The same for the values of some keys. */

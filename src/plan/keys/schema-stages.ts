@@ -16,10 +16,13 @@ const builtIn = {
   straggler_grace: '10s',
 } as const
 
+const policy = oneOf(['all_or_nothing', 'majority', 'best_effort'])
+
 const settings = {
-  type: oneOf(['all_or_nothing', 'majority', 'best_effort'])
+  type: policy
     .optional()
     .meta({ description: 'The policy for slow, failed and lost agents; see lost-agents.md.', default: builtIn.type }),
+  policy: policy.optional().describe('Another name of type.'),
   heartbeat_interval: duration({ min: 1 })
     .optional()
     .meta({ description: "Time between an agent's heartbeats.", default: builtIn.heartbeat_interval }),
@@ -56,11 +59,23 @@ const settings = {
 }
 
 const barrier = z.strictObject(settings)
-const ownBarrier = barrier.optional()
 export type WrittenBarrier = z.output<typeof barrier>
+const ownBarrier = z
+  .union([barrier, policy.transform((type): WrittenBarrier => ({ type }))], {
+    error: ({ input }) => wrongValueMessage('all_or_nothing, majority, best_effort, or a mapping of settings', input),
+  })
+  .optional()
+  .meta({ shortFor: 'type' })
 export const builtInBarrier: WrittenBarrier = barrier.parse(builtIn)
 
-const { type: _type, timeout_seconds: _seconds, rejoin: _rejoin, wait_for_silent: _wait, ...timings } = settings
+const {
+  type: _type,
+  policy: _policy,
+  timeout_seconds: _seconds,
+  rejoin: _rejoin,
+  wait_for_silent: _wait,
+  ...timings
+} = settings
 const defaulted = Object.fromEntries(
   Object.entries(timings).map(([key, schema]) => [`default_${key}`, schema.describe(`Older name of ${key}.`)]),
 ) as { [K in keyof typeof timings as `default_${K}`]: (typeof timings)[K] }
@@ -81,7 +96,7 @@ export const commonKeys = {
   requirement: text('a text', 200)
     .optional()
     .describe('Heading under which an acceptance record lists the limits in expect.'),
-  barrier: ownBarrier.describe('Barrier settings of the stage. Default: those of the plan.'),
+  barrier: ownBarrier.describe('The policy of the stage, or its barrier settings. Default: those of the plan.'),
   optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
   timeout_secs: timeoutSecs,
   before,

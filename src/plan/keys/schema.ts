@@ -201,7 +201,7 @@ export const planSchema = z.strictObject({
     .describe('Rate limit per agent, such as 500 (operations per second) or 200MiB/s. Default: no limit.'),
   stages: stages.describe('The stages to run, in order. Each ends at a barrier.'),
   ...stageKeys,
-  barrier: commonKeys.barrier.describe('Barrier settings for all stages; see "Stages" in plans.md.'),
+  barrier: commonKeys.barrier.describe('The policy, or barrier settings, for all stages; see "Stages" in plans.md.'),
   multi_endpoint: multiEndpoint
     .optional()
     .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),

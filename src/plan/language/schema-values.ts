@@ -238,11 +238,12 @@ export function asFlag(value: unknown): unknown {
   return typeof value === 'string' && /^(true|false)$/i.test(value) ? value.toLowerCase() === 'true' : value
 }
 
-/** Returns the schema of one of these words, in small letters or capitals: other tools write GET and SSE-KMS. */
+/** Returns the schema of one of these words. Letter case and the signs between its parts don't matter: people write GET and AllOrNothing. */
 export function oneOf<const T extends readonly string[]>(values: T) {
   const listed = z.enum(values, { error: ({ input }) => wrongValueMessage(`one of ${values.join(', ')}`, input) })
+  const lettersOf = (word: string): string => word.toLowerCase().replace(/[ _-]/g, '')
   const asListed = (written: unknown): unknown =>
-    values.find((value) => typeof written === 'string' && value === written.toLowerCase()) ?? written
+    values.find((value) => typeof written === 'string' && lettersOf(value) === lettersOf(written)) ?? written
 
   return z.preprocess(asListed, listed.meta({ anyCase: true }))
 }

@@ -93,11 +93,11 @@ export function meantOption(schema: Schema, value: unknown): number {
   return fitness(best, value) < 0 ? -1 : inner._zod.def.options.findIndex((one) => alternatives(one).includes(best))
 }
 
-/** The same as a schema, without unions around it. */
+/** The same as a schema, without unions around it. A missing value counts as an empty mapping. */
 function meant(schema: Schema, value: unknown): Schema {
   const all = alternatives(schema)
   if (all.length < 2) return bare(schema)
-  const fits = all.map((one) => fitness(one, value))
+  const fits = all.map((one) => fitness(one, value ?? {}))
   return all[fits.indexOf(Math.max(...fits))] ?? bare(schema)
 }
 
@@ -156,6 +156,12 @@ export function keysFor(schema: Schema, value: unknown): { readonly all: string[
 /** Tells whether a schema takes a size, throughput, duration, number or percentage, also as one alternative of several. */
 export function takesQuantity(schema: Schema): boolean {
   return quantityOf(schema) !== undefined
+}
+
+/** Returns the key of a mapping that a single value stands for, such as `type` in a barrier. Undefined if the schema has no such form. */
+export function shortFor(schema: Schema): string | undefined {
+  const { shortFor: key } = metaOf(schema)
+  return typeof key === 'string' ? key : undefined
 }
 
 export function takesList(schema: Schema): boolean {

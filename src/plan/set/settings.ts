@@ -10,6 +10,7 @@ import { type Path, schemaAt } from '../language/schema-walk.ts'
 import { YamlText } from '../language/yaml.ts'
 import { partsOf, pathsOf, SIZE_BOUNDS, spellingsOf } from './key-paths.ts'
 import { describeUnknown, suggestPossibleKey, suggestWrittenKey, type Typed } from './meant-keys.ts'
+import { asChangeOf, meantPath, withLongForms } from './short-forms.ts'
 
 export interface Setting extends Typed {
   readonly changes: readonly Change[]
@@ -68,13 +69,16 @@ function typedOf(word: string): Typed {
 }
 
 function readSetting(plan: unknown, typed: Typed): Setting {
-  const { paths, fault, isAbsent } = pathsOf(plan, typed.parts)
+  const whole = withLongForms(plan)
+  const { paths, fault, isAbsent } = pathsOf(whole, typed.parts)
   if (fault !== undefined) {
     const meant =
       isAbsent && (suggestWrittenKey(plan, typed, []) ?? suggestPossibleKey(plan, typed, typed.parts.slice(-1)))
     throw refusal(typed.key, fault, meant)
   }
-  return { ...typed, changes: paths.flatMap((path) => changesAt(plan, path, typed)) }
+
+  const changes = paths.flatMap((path) => changesAt(whole, meantPath(whole, path, typed.text), typed))
+  return { ...typed, changes: changes.map((change) => asChangeOf(plan, change)) }
 }
 
 /** The plan keeps its own word for the key if that takes the value. Its other words go, because they might win. */

@@ -33,9 +33,10 @@ function givenFor(written: WrittenPlan, type: StageType, own: WrittenBarrier | u
  * Without a list of stages, the plan's `barrier` is that of the stage that runs the workload. The prepare and the cleanup take its policy,
  * so that lost shares get finished, but not its time limits, which could end a healthy prepare.
  */
-function forImplied(barrier: WrittenBarrier | undefined, type: StageType): WrittenBarrier | undefined {
-  if (barrier === undefined || !kinds[type].isMadeUp) return undefined
-  return { type: barrier.type, rejoin: barrier.type && barrier.rejoin, wait_for_silent: barrier.wait_for_silent }
+function forImplied(barrier: WrittenBarrier | undefined, stage: StageType): WrittenBarrier | undefined {
+  if (barrier === undefined || !kinds[stage].isMadeUp) return undefined
+  const type = barrier.type ?? barrier.policy
+  return { type, rejoin: type && barrier.rejoin, wait_for_silent: barrier.wait_for_silent }
 }
 
 /**
@@ -93,13 +94,16 @@ export function noteUnusedBarrierKeys(source: PlanSource, written: WrittenPlan):
   }
   for (const name of settingNames) noteOtherNames(source, path, [`default_${name}`, name])
   noteOtherNames(source, path, ['default_agent_barrier_timeout', ...timeoutNames])
+  noteOtherNames(source, path, policyNames)
   const types = Object.keys(barrier_sync ?? {}).map((type) => [...path, type])
   const ofStages = listed?.list.map((_, at) => [...listed.path, at, 'barrier']) ?? []
   for (const place of [...types, ['barrier'], ...ofStages]) {
     noteOtherNames(source, place, timeoutNames)
+    noteOtherNames(source, place, policyNames)
   }
 }
 
+const policyNames = ['type', 'policy']
 const timeoutNames = ['agent_barrier_timeout', 'timeout_seconds']
 /** They also have names that begin with `default_`. */
 const settingNames = ['heartbeat_interval', 'missed_threshold', 'query_timeout', 'query_retries', 'straggler_grace']
@@ -108,7 +112,7 @@ const settingNames = ['heartbeat_interval', 'missed_threshold', 'query_timeout',
 function settingOf(written: WrittenBarrier | undefined): Setting {
   if (written === undefined) return {}
   const setting: { [K in keyof Setting]: Setting[K] | undefined } = {
-    policy: written.type,
+    policy: written.type ?? written.policy,
     heartbeatIntervalMs: written.heartbeat_interval,
     missedThreshold: written.missed_threshold,
     queryTimeoutMs: written.query_timeout,

@@ -6,7 +6,7 @@ import { checkMeetings, type Logged } from './rules.ts'
 function held(number: number, members: readonly string[], left: readonly string[] = []): Logged[] {
   const brought = members.map((life) => ({ life, token: `${life}${number}`, line: number === 1 ? null : 'g' }))
   const lost = left.map((name) => ({ name, reason: 'left' as const }))
-  const meeting = { line: 'g', number, brought, members, joined: [], lost }
+  const meeting = { line: 'g', number, brought, members, leader: members[0] ?? '', joined: [], lost }
   return members.map((life) => ({ type: 'meeting', life, meeting }))
 }
 

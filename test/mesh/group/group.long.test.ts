@@ -38,7 +38,8 @@ it('all members get the same data at each meeting', async () => {
   const group = await three('same')
   const first = await Promise.all(group.map((member) => member.meet({ from: member.name })))
   const data = new Map(['a', 'b', 'c'].map((name) => [name, { from: name }]))
-  const meeting = { number: 1, data, members: ['a', 'b', 'c'], joined: ['a', 'b', 'c'], lost: [] }
+  const leader = expect.stringMatching(/^[abc]$/)
+  const meeting = { number: 1, data, members: ['a', 'b', 'c'], leader, joined: ['a', 'b', 'c'], lost: [] }
   expect(first).toEqual([meeting, meeting, meeting])
   const numbers = await Promise.all(
     group.map(async (member) => {

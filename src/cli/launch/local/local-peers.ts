@@ -9,6 +9,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
+import type { LogLine } from '../../../agent/events.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { makeFolder } from '../../../results/mod.ts'
 import { faultFlagsIn } from '../../../shared/deeds.ts'
@@ -25,6 +26,7 @@ import { flagWords } from '../../arguments/parse-arguments.ts'
 import { say } from '../../terminal/say.ts'
 import { AgentProcess, type Exit, KILLED_MS, programOnNode } from './agent-process.ts'
 import { isStandalone, ownPermissions } from './deno-permissions.ts'
+import { followLog } from './follow-log.ts'
 
 export interface LocalPeersOptions {
   readonly runId: string
@@ -33,6 +35,8 @@ export interface LocalPeersOptions {
   readonly plan: Plan
   readonly command: Options<'run'>
   readonly task?: SlurmTask | undefined
+  /** Gets each event that a peer logs. It must not throw. */
+  readonly onEvent?: ((event: LogLine) => void) | undefined
 }
 
 /** The one peer that a task of `srun` starts, and how it finds those on the other nodes. */
@@ -225,7 +229,7 @@ export class LocalPeers {
   }
 
   async #spawn(name: string): Promise<Started> {
-    const { runId, plan, command, task } = this.#options
+    const { runId, plan, command, task, onEvent } = this.#options
     const { secretFile, allow, endpoint } = command
     const log = this.logOf(name)
     await writeFile(log, '')
@@ -243,7 +247,10 @@ export class LocalPeers {
     // The run may have ended while the file was written.
     if (this.#stopping.signal.aborted) agent.child.kill('SIGKILL')
     else agent.start({ flags, log, parentOut: path.resolve(command.out) })
-    return { exited: agent.exited.then((exit) => this.#noteExit(name, exit)) }
+
+    const noted = agent.exited.then((exit) => this.#noteExit(name, exit))
+    const followed = onEvent && followLog(log, agent.exited, onEvent)
+    return { exited: Promise.all([noted, followed]).then(([signal]) => signal) }
   }
 
   /** Keeps the last words of a process, reports it if it has failed, and returns the signal that has ended it. */

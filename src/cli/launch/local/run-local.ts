@@ -33,9 +33,9 @@ import { type Caller, FIND_PEER_MS, type PeerSet, runOnPeers } from '../flow.ts'
 import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import type { NewRun } from '../remote/launcher.ts'
-import { LocalPeers, type SlurmTask } from './local-peers.ts'
+import { LocalPeers, type LocalPeersOptions, type SlurmTask } from './local-peers.ts'
 
-interface LocalRun extends Omit<NewRun, 'inputs'> {
+interface LocalRun extends Omit<NewRun, 'inputs'>, Pick<LocalPeersOptions, 'onEvent'> {
   /** Folders on the storage that only this run uses. They are removed at the end. */
   readonly ownFolders?: readonly string[]
 }
@@ -69,7 +69,8 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
 
 type Planned = Pick<LocalRun, 'command' | 'plan'>
 
-function namesFor({ command, plan }: Planned): string[] {
+/** Returns the names of the agents that a command starts on this machine for a plan. */
+export function namesFor({ command, plan }: Planned): string[] {
   return localPeerNames(plan, command.agents ?? (hasFaults(command) ? severalAgents(plan) : null))
 }
 
@@ -112,17 +113,22 @@ export async function runOnLocalPeers(
   command: Options<'run'>,
   plan: Plan,
   secret: Uint8Array | null,
-  { ownFolders = [], ...caller }: Caller & Pick<LocalRun, 'ownFolders'> & { readonly task?: SlurmTask },
+  {
+    ownFolders = [],
+    onEvent,
+    ...caller
+  }: Caller & Pick<LocalRun, 'ownFolders' | 'onEvent'> & { readonly task?: SlurmTask },
 ): Promise<SessionEnd> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
-  const run = { command, runId, ownFolders, plan: withAgents(plan, caller.task?.all ?? namesFor({ command, plan })) }
+  const names = caller.task?.all ?? namesFor({ command, plan })
+  const run = { command, runId, ownFolders, onEvent, plan: withAgents(plan, names) }
   return await runOnPeers(localPeerSet(run, secret, caller.task), run, caller)
 }
 
 function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask): PeerSet {
-  const { command, runId, plan } = run
+  const { command, runId, plan, onEvent } = run
   const names = task === undefined ? namesFor(run) : [task.name]
-  const peers = new LocalPeers({ runId, names, plan, command, task })
+  const peers = new LocalPeers({ runId, names, plan, command, task, onEvent })
   let starting: Promise<void> | undefined
   return {
     isHere: true,

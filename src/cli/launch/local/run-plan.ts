@@ -2,22 +2,36 @@
 
 import { z } from 'zod'
 import { type AgentState, type PlanView, totalsOf } from '../../../agent/control/progress.ts'
+import type { LogLine } from '../../../agent/events.ts'
 import { type RunSummary, verdictWords } from '../../../criteria/mod.ts'
-import { agentsNotice, readPlanFile } from '../../../plan/mod.ts'
+import { agentsNotice, type Plan, readPlanFile, withAgents } from '../../../plan/mod.ts'
 import { checkWritable } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_EXPECTATION_NOT_MET } from '../../../shared/exit-codes.ts'
 import { steadyNow } from '../../../shared/system/clock.ts'
 import { ownVersion } from '../../../shared/system/version.ts'
-import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
+import { AGENTS_MAX, type Options, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
+import { checkFaults } from '../../session/fault-flags.ts'
 import { whyOf } from '../../session/last-lines.ts'
 import type { StopReason } from '../../session/signals.ts'
-import { runOnLocalPeers } from './run-local.ts'
+import { namesFor, runOnLocalPeers } from './run-local.ts'
 
 export interface RunPlanOptions {
   /** Number of local peers. Default: 1, or as many as the plan needs. */
   readonly agents?: number | undefined
+  /** Changes of the plan, each as KEY=VALUE. */
+  readonly set?: readonly string[] | undefined
+  /** Agents to kill at a barrier, each as WHO@STAGE, such as `leader@read`. */
+  readonly kill?: readonly string[] | undefined
+  /** Agents that come late to a barrier, each as WHO@STAGE=TIME, such as `agent-2@read=3s`. */
+  readonly slow?: readonly string[] | undefined
+  /** Agents that stand still at a barrier, each as WHO@STAGE=TIME. */
+  readonly freeze?: readonly string[] | undefined
+  /** Agents whose messages are dropped from a barrier on, each as WHO@STAGE=TIME. */
+  readonly cut?: readonly string[] | undefined
+  /** Restart each killed agent after this time, such as `1s`. */
+  readonly backAfter?: string | undefined
   /** Parent of the result folder. Default: ./results. */
   readonly out?: string | undefined
   /** Name of the run. Default: generated. */
@@ -38,7 +52,12 @@ export interface RunPlanOptions {
   readonly signal?: AbortSignal | undefined
   /** Called when a stage starts and when an agent reports. If it throws, the plan is aborted with that error. */
   readonly onProgress?: ((progress: RunProgress) => void) | undefined
+  /** Called for each event that an agent logs. If it throws, the plan is aborted with that error. */
+  readonly onEvent?: ((event: RunEvent) => void) | undefined
 }
+
+/** An event of docs/reference/events.md. `peer` is the agent that has logged it. */
+export type RunEvent = LogLine
 
 /** The running stage, all agents together. */
 export interface RunProgress {
@@ -76,13 +95,16 @@ export class RunError extends PacelineError {
 }
 
 const { out, runId, label, allow, endpoint, insecure, proxy, vmIdentity } = run.schema.in.shape
+const { set, kill, slow, freeze, cut, backAfter } = run.schema.in.shape
 const argumentsSchema = z.object({
   file: path,
   options: z.strictObject({
     ...{ out, runId, label, allow, endpoint, insecure, proxy, vmIdentity },
+    ...{ set, kill, slow, freeze, cut, backAfter },
     agents: z.int().min(1).max(AGENTS_MAX).optional(),
     signal: z.instanceof(AbortSignal).optional(),
     onProgress: z.instanceof(Function).optional(),
+    onEvent: z.instanceof(Function).optional(),
   }),
 })
 
@@ -91,18 +113,22 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
   const [issue] = argumentsSchema.safeParse({ file, options }).error?.issues ?? []
   if (issue !== undefined) throw new RunError('BAD_OPTION', `${issue.path.join('.')}: ${issue.message}`, 2)
   const command = run.schema.parse({ ...options, agents: options.agents?.toString(), json: true }).options
-  const plan = await readPlanFile(file)
-  const misfit = agentsNotice(plan, command.agents)
-  if (misfit !== null) throw new RunError('BAD_OPTION', `agents: ${misfit}`, 2)
+  const plan = await readPlanFile(file, [], null, command.set)
+  checkFit(command, plan)
   options.signal?.throwIfAborted()
   await checkWritable(command.out)
+
   const thrown = new AbortController()
   const signal = AbortSignal.any([thrown.signal, options.signal ?? thrown.signal])
   signal.throwIfAborted()
-  const onView = async (view: PlanView) => {
-    const progress = progressOf(view)
-    if (progress !== null && !signal.aborted) await options.onProgress?.(progress)
+  const tell = async <T>(listener: ((news: T) => void) | undefined, news: T | null): Promise<void> => {
+    try {
+      if (news !== null && !signal.aborted) await listener?.(news)
+    } catch (error) {
+      thrown.abort(error)
+    }
   }
+
   const stopped = Promise.withResolvers<StopReason>()
   const stop = () => stopped.resolve('program')
   signal.addEventListener('abort', stop)
@@ -113,14 +139,33 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
         origin: { version: ownVersion(), label: options.label, ...(command.runId === null && { isNewRun: true }) },
       },
     },
-    onView: (view) => void onView(view).catch((error) => thrown.abort(error)),
+    onView: (view) => void tell(options.onProgress, progressOf(view)),
+    onEvent: options.onEvent && ((event) => void tell(options.onEvent, event)),
   }).finally(() => signal.removeEventListener('abort', stop))
   signal.throwIfAborted()
+
   const { summary, exit } = end
   const result = summary === null ? null : { ...summary, results: end.results?.dir ?? null, exit }
   if (result !== null && (exit === 0 || exit === EXIT_EXPECTATION_NOT_MET)) return result
   const why = whyOf(end) || (summary === null ? '' : `The plan ${verdictWords(summary)}`)
   throw new RunError('RUN_FAILED', `${file}: ${why}`, exit, result)
+}
+
+/** Throws `BAD_OPTION` if the number of agents or a planned fault doesn't fit the plan. */
+function checkFit(command: Options<'run'>, plan: Plan): void {
+  const misfit = agentsNotice(plan, command.agents)
+  if (misfit !== null) throw new RunError('BAD_OPTION', `agents: ${misfit}`, 2)
+  if (command.backAfter !== null && command.kill.length === 0) {
+    throw new RunError('BAD_OPTION', 'backAfter: only works together with kill', 2)
+  }
+
+  const names = namesFor({ command, plan })
+  try {
+    checkFaults(command, withAgents(plan, names), names)
+  } catch (error) {
+    if (!(error instanceof PacelineError && error.code === 'USAGE')) throw error
+    throw new RunError('BAD_OPTION', error.message.replace(/^--/, ''), 2)
+  }
 }
 
 /** Null while no stage runs. */
