@@ -17,6 +17,7 @@ export const BENCHMARKS: readonly NamedProgram[] = [
   { name: 's3', file: 's3/main.ts', what: 'CPU time and memory for object storage' },
   { name: 'fio', file: 'fio/main.ts', what: 'how far apart hosts start a fio job' },
   { name: 'barrier', file: 'barrier/main.ts', what: 'a barrier beside etcd and Redis' },
+  { name: 'takeover', file: 'barrier/takeover.ts', what: "from a leader's death to the next release, beside etcd" },
   { name: 'mesh', file: 'mesh/main.ts', what: 'what 64, 256 and 1,000 agents cost each other, beside etcd' },
   { name: 'memory', file: 'memory/main.ts', what: 'memory during long stages and listings' },
   { name: 'scale', file: 'scale/main.ts', what: 'what ten times the objects cost' },

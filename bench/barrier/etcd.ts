@@ -24,10 +24,21 @@ watcher.on('put', ({ key }) => {
   roundOf(key.toString().split('/').at(-1) ?? '').resolve({ releasedAt: at, startedAt: at })
 })
 
+/** A call that was passed on to a dead leader only fails after 7 s. So with AGAIN_MS, it is sent again that often until one is answered. */
+async function answerTo<T>(call: () => Promise<T>): Promise<T> {
+  if (process.env.AGAIN_MS === undefined) return await call()
+
+  const { promise, resolve } = Promise.withResolvers<T>()
+  const send = (): void => void call().then(resolve, () => {})
+  const timer = setInterval(send, Number(process.env.AGAIN_MS))
+  send()
+  return await promise.finally(() => clearInterval(timer))
+}
+
 goThrough(async (round) => {
-  await client.put(`${group}/at/${round}/${index}`).value('')
-  const arrived = await client.getAll().prefix(`${group}/at/${round}/`).count()
-  if (arrived === members) await client.put(`${group}/go/${round}`).value('')
+  await answerTo(() => client.put(`${group}/at/${round}/${index}`).value('').exec())
+  const arrived = await answerTo(() => client.getAll().prefix(`${group}/at/${round}/`).count())
+  if (arrived === members) await answerTo(() => client.put(`${group}/go/${round}`).value('').exec())
   const released = await roundOf(`${round}`).promise
   rounds.delete(`${round}`)
   return released

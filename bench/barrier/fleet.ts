@@ -40,10 +40,14 @@ export class Fleet {
     await Promise.all(up)
   }
 
-  /** One row per member, with its rounds. */
-  async run(rounds: number): Promise<(readonly Round[])[]> {
+  get processes(): readonly ChildProcess[] {
+    return this.#children
+  }
+
+  /** Lets these members go through some rounds. Returns one row per member, with its rounds. */
+  async run(rounds: number, members = this.processes): Promise<(readonly Round[])[]> {
     return await Promise.all(
-      this.#children.map(async (child) => {
+      members.map(async (child) => {
         const answer = this.#next(child, BLOCK_MS)
         child.send({ rounds } satisfies FromParent)
         const message = await answer

@@ -9,13 +9,15 @@ export interface Round {
   readonly startedAt: number
   /** CPU time of the member's process so far. */
   readonly cpuMs: number
+  /** Whether the member leads after this round. Missing if the system has servers for that. */
+  readonly isLeader?: boolean
 }
 
 /** The parent sends a number of rounds. The member reports when it is ready, and the times of its rounds. */
 export type FromParent = { readonly rounds: number }
 export type FromMember = { readonly type: 'up' } | { readonly type: 'rounds'; readonly rows: readonly Round[] }
 
-export type Released = Pick<Round, 'releasedAt' | 'startedAt'>
+export type Released = Pick<Round, 'releasedAt' | 'startedAt' | 'isLeader'>
 
 export const group = process.env.GROUP ?? ''
 export const index = Number(process.env.INDEX)

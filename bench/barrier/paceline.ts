@@ -52,7 +52,8 @@ goThrough(async () => {
     enter = async (next) => {
       const releasedAt = now()
       stage = next
-      resolve({ releasedAt, startedAt: await startWork(next.startAt + clockDifference()) })
+      const startedAt = await startWork(next.startAt + clockDifference())
+      resolve({ releasedAt, startedAt, isLeader: mesh.status().role === 'leader' })
     }
   })
   if (stage !== undefined) mesh.ready(stage.plan, stage.sequence, 'ok', payload)
@@ -71,7 +72,9 @@ function clockDifference(): number {
 }
 
 function submit(): void {
-  const barrier = barrierSpec('all_or_nothing')
+  const { POLICY, HEARTBEAT_MS = '1000' } = process.env
+  const timers = { heartbeatIntervalMs: Number(HEARTBEAT_MS), queryTimeoutMs: Number(HEARTBEAT_MS) }
+  const barrier = barrierSpec(POLICY === 'majority' ? POLICY : 'all_or_nothing', timers)
   const stages = Array.from({ length: roundsMax + 1 }, (_, round) => {
     return { barrierName: `stage-${round + 1}-round`, name: 'round', optional: false, barrier }
   })

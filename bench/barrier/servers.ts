@@ -14,8 +14,8 @@ export interface Servers {
   stop(): Promise<void>
 }
 
-/** Three members on loopback with default settings, including data on disk. */
-export async function startEtcd(): Promise<Servers | undefined> {
+/** Three members on loopback, with data on disk. They have the default settings, apart from `flags`. */
+export async function startEtcd(flags: readonly string[] = []): Promise<Servers | undefined> {
   if (!isInstalled('etcd')) return undefined
   const folder = mkdtempSync(path.join(tmpdir(), 'bench-etcd-'))
   const ports = await freePorts(6)
@@ -31,6 +31,7 @@ export async function startEtcd(): Promise<Servers | undefined> {
         ...['--listen-peer-urls', `http://127.0.0.1:${ports[at + 3]}`],
         ...['--initial-advertise-peer-urls', `http://127.0.0.1:${ports[at + 3]}`],
         ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
+        ...flags,
       ],
       { stdio: 'ignore' },
     ),
@@ -50,7 +51,8 @@ export async function startRedis(): Promise<Servers | undefined> {
   return { environment: { REDIS_PORT: String(port) }, processes: [child], stop: () => stopAll([child], folder) }
 }
 
-function isInstalled(command: string): boolean {
+/** Tells whether a program is on the PATH. If it isn't, it prints that the program is left out. */
+export function isInstalled(command: string): boolean {
   const found = spawnSync('sh', ['-c', `command -v ${command}`]).status === 0
   if (!found) console.log(`${command} is not installed: left out`)
   return found
@@ -59,7 +61,7 @@ function isInstalled(command: string): boolean {
 async function stopAll(children: readonly ChildProcess[], folder: string): Promise<void> {
   await Promise.all(
     children.map(async (child) => {
-      if (child.exitCode !== null) return
+      if (child.exitCode !== null || child.signalCode !== null) return
       child.kill('SIGKILL')
       await once(child, 'exit')
     }),
