@@ -9,6 +9,7 @@ const LOCAL_PAGES = [
   'docs/guide/getting-started.md#how-fast-is-my-storage',
   'docs/guide/results.md#',
   'docs/guide/results.md#watch-it-live-or-with-prometheus',
+  'docs/guide/mesh.md#break-it-on-purpose',
   'docs/guide/sweeps.md',
   'docs/guide/failover.md',
 ]
@@ -54,6 +55,9 @@ export function readmeArguments(launcher: (typeof LAUNCHERS)[number]): string[] 
 
 /** The README's three nodes and their plan. These lines need one shell. */
 export const readmeDemoLines = shellLines('README.md').filter((line) => line.includes('--run-id demo'))
+
+/** The same for the five nodes of the guide. */
+export const fiveNodesLines = shellLines('docs/guide/mesh.md#five-nodes-and-a-takeover')
 
 /** The other commands that need only this machine, each once. */
 export const readmeLocalLines = [...new Set(LOCAL_PAGES.flatMap(shellLines))].filter(

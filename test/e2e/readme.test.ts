@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
 import { shellWord } from '../../src/shared/width.ts'
 import { root } from '../docs/pages.ts'
-import { readmeDemoLines, readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
+import { fiveNodesLines, readmeDemoLines, readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
 import { Cluster, Program } from './cluster.ts'
 import { IN_TURN } from './quickstart.ts'
 import { inTerminal, screenOf } from './terminal.ts'
@@ -27,10 +27,9 @@ function checkoutIn(folder: string): string {
   return checkout
 }
 
-it("the README's three nodes finish their plan without the one that is killed", async () => {
-  await using cluster = await Cluster.create()
-  const checkout = checkoutIn(cluster.folder)
-  const lines = readmeDemoLines.map((line) => line.replace('--run-id demo', `--run-id ${cluster.runId}`))
+/** Types the lines into one shell in a terminal, with the cluster's run ID, and waits for the nodes that they start. */
+async function typeInto(cluster: Cluster, checkout: string, typed: readonly string[]): Promise<Program> {
+  const lines = typed.map((line) => line.replace(/--run-id \w+/, `--run-id ${cluster.runId}`))
   const script = [readmePath, ...lines, 'wait'].join('\n')
   const env = { ...process.env, PATH: `${path.dirname(process.execPath)}:${process.env.PATH}` }
 
@@ -39,6 +38,27 @@ it("the README's three nodes finish their plan without the one that is killed", 
   writeFileSync(file, `trap '[ $? = 0 ] || kill 0' EXIT\n${script}`)
   const program = new Program(inTerminal(`timeout 280 sh -e ${shellWord(file)} < /dev/null`), { cwd: checkout, env })
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
+  return program
+}
+
+it("the guide's five nodes wait for one, and replace their leader", async () => {
+  await using cluster = await Cluster.create()
+  const checkout = checkoutIn(cluster.folder)
+  const [nodes = '', submit] = fiveNodesLines
+  await typeInto(cluster, checkout, [nodes, `${submit} --set target="$PWD/paceline/mesh"`])
+
+  const logs = globSync(path.join(checkout, '?.log')).map((file) => readFileSync(file, 'utf8'))
+  const story = /barrier 2 .* for d\n[\s\S]*became leader[\s\S]*barrier 3 .* 4 of 5 ready[\s\S]*plan 1 completed/
+  expect(
+    logs.filter((log) => story.test(log)),
+    logs.join('\n'),
+  ).toHaveLength(4)
+}, 300_000)
+
+it("the README's three nodes finish their plan without the one that is killed", async () => {
+  await using cluster = await Cluster.create()
+  const checkout = checkoutIn(cluster.folder)
+  const program = await typeInto(cluster, checkout, readmeDemoLines)
 
   expect(program.stdout).toContain('The decision logs in this result folder and the 3 beside it agree')
   // The announcement before the start has three paths, which take more lines in a deep folder.

@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { createInterface } from 'node:readline'
@@ -19,14 +19,25 @@ export class Demo {
 
   /** Returns what the command prints on stdout. */
   async paceline(...args: string[]): Promise<string> {
-    const { PATH, COLUMNS } = process.env
-    const child = spawn(process.execPath, [path.join(root, 'bin/paceline.js'), ...args], {
+    return await this.#outputOf(process.execPath, [path.join(root, 'bin/paceline.js'), ...args])
+  }
+
+  /** Types these lines into one shell, beside a link to the examples. Returns what they print on stdout. */
+  async shell(...lines: string[]): Promise<string> {
+    symlinkSync(path.join(root, 'examples'), path.join(this.folder, 'examples'))
+    return await this.#outputOf('sh', ['-c', lines.join('\n')])
+  }
+
+  async #outputOf(program: string, args: string[]): Promise<string> {
+    const { COLUMNS } = process.env
+    const PATH = `${path.join(root, 'bin')}:${process.env.PATH}`
+    const child = spawn(program, args, {
       cwd: this.folder,
       env: { PATH, COLUMNS, HOME: this.folder, NO_COLOR: '1', ...BUCKET_ENVIRONMENT },
     })
     const [output, notices] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
+    if (output === '') throw new Error(`${args.join(' ')} printed no results: ${notices}`)
 
-    if (output === '') throw new Error(`paceline ${args.join(' ')} printed no results: ${notices}`)
     return output.replaceAll(this.folder, '/…')
   }
 

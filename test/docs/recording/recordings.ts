@@ -7,8 +7,8 @@ import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
 import { launch } from '../../e2e/browser.ts'
 import { buildExecutable } from '../../e2e/executable.ts'
 import { diagnoseWith, FAULTS } from '../../hosts/faults.ts'
-import { root } from '../pages.ts'
-import { savedPlan } from '../readme.ts'
+import { root, shellLines } from '../pages.ts'
+import { fiveNodesLines, savedPlan } from '../readme.ts'
 import type { Demo } from './demo.ts'
 
 export interface Recording {
@@ -20,6 +20,7 @@ export interface Recording {
   readonly paragraphs: readonly RegExp[]
 }
 
+const MESH = 'docs/guide/mesh.md'
 const PASSED = /^PASSED /m
 const ACCEPTED = /^ACCEPTED /m
 const HEADLINES = /size x depth/
@@ -36,6 +37,22 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     run: (demo) => demo.paceline('run', path.join(root, 'examples/quickstart.yaml'), '--kill', 'leader@mixed'),
     shows: PASSED,
     paragraphs: [HEADLINES, /^Killed the leader/m, PASSED],
+  },
+  'in-step': {
+    run: (demo) =>
+      demo.shell(`${shellLines(`${MESH}#three-agents-in-step`).join()} 2>&1 | grep '^barrier . .* released'`),
+    shows: /(.* for agent-3\n){5}/,
+    paragraphs: [/^barrier /],
+  },
+  takeover: {
+    run: recordTakeover,
+    shows: /barrier 2 .* for d\n[\s\S]*became leader[\s\S]*barrier 3 .* without/,
+    paragraphs: [/became leader/],
+  },
+  'open-barrier': {
+    run: recordOpenBarrier,
+    shows: /4 of 5 ready, waiting for d/,
+    paragraphs: [/leader: /],
   },
   profile: {
     run: (demo) => demo.paceline('profile', demo.disk(), '--time', '24s'),
@@ -120,6 +137,26 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     shows: /^Slower since/m,
     paragraphs: [/^Slower since/m],
   },
+}
+
+/** The log of a node that is neither late nor killed, from stage 2 to the start of stage 4. */
+async function recordTakeover(demo: Demo): Promise<string> {
+  const log = await demo.shell(...fiveNodesLines, 'wait', 'cat $(grep -L -e --kill -e --slow *.log | head -1)')
+  const lines = log.split('\n').filter((line) => /^\d{4}-/.test(line))
+  const [first, last] = ['stage 2 prepare started', 'stage 4 write started'].map((words) =>
+    lines.findIndex((line) => line.endsWith(words)),
+  )
+  return lines
+    .map((line) => line.replace(/^\S+ /, ''))
+    .slice(first, (last ?? 0) + 1)
+    .join('\n')
+}
+
+async function recordOpenBarrier(demo: Demo): Promise<string> {
+  const [nodes = '', submit] = fiveNodesLines
+  const untilOpen = "until grep -qs '(prepare): 4 of 5' a.log; do sleep 0.1; done"
+  const status = 'paceline status --run-id mesh | head -3'
+  return await demo.shell(nodes.replace('=3s', '=8s'), `${submit} > /dev/null &`, untilOpen, status, 'wait')
 }
 
 /** Runs a plan of the guide on the reference storage, with at most 200 objects and for at most 10 s. */
