@@ -66,8 +66,8 @@ export const mutations: readonly VerdictMutation[] = [
     'a pause is measured at a quarter of its length',
     'execute: faults in a row',
     'work/results/pauses.ts',
-    'ms: Math.round(pause.ms)',
-    'ms: Math.round(pause.ms / 4)',
+    '...pause }) => rounded(pause))',
+    '...pause }) => rounded({ ...pause, ms: pause.ms / 4 }))',
   ),
   bug(
     'any pause explains a hang that it touches',
@@ -80,8 +80,8 @@ export const mutations: readonly VerdictMutation[] = [
     'failures of a few operations are no outage',
     'a small share fails',
     'results/timeline/possible-pauses.ts',
-    'if (pauses.length < bursts.length) return false',
-    'if (pauses.length < bursts.length) return true',
+    '|| !addsDoubt) return []',
+    '|| !longest.isOpen) return []',
   ),
   bug(
     'two clean failovers after one command are one outage',
