@@ -159,7 +159,9 @@ export const agentSchema = z.object({
   waitedMs: number
     .nullable()
     .default(null)
-    .describe("time from the end of the agent's work to the start of the next stage; null if none followed"),
+    .describe(
+      "time from the end of the agent's work to the release: getting ready, any planned delay, and its barrier wait; null without a release",
+    ),
   ops: z.array(figuresSchema),
   warnings: z.array(text).describe('problems that make the results doubtful'),
   errors: z.array(z.object({ message: text, count: number })).describe('an example of each kind of error'),
@@ -305,7 +307,9 @@ export const firstFields = {
   seconds: number.describe(
     'measured time of the slowest agent, including any downtime before it rejoined. All total rates are based on this time',
   ),
-  waitedMs: number.describe('how long the first agent waited at the barrier; not included in other results'),
+  waitedMs: number.describe(
+    'the barrier wait: from when the first agent was ready until the release; not included in other results',
+  ),
   waitedFor: text.optional().describe('the agent that came last to the barrier, if the others waited for it'),
   startSpreadMs: number
     .nullable()

@@ -1,17 +1,18 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
-import { someOf } from '../barrier/mod.ts'
+import { describeRelease, someOf } from '../barrier/mod.ts'
 import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf, trendInWords } from '../criteria/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
-import type { RunSummary, StageSummary } from '../results/mod.ts'
+import type { LogComparison, RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, formatSeconds, listed, plural, withoutZeros } from '../shared/format.ts'
+import { describeComparedLogs } from './compared-logs.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
 import { focusOf } from './focus.ts'
 import type { PageFolder } from './machines/read.ts'
 import { overviewInMarkdown } from './markdown.ts'
-import { barrierWaitMs, overviewOf } from './overview.ts'
+import { overviewOf } from './overview.ts'
 import { whatWasTested } from './record/tested.ts'
-import type { Overview } from './shown.ts'
+import type { Overview, TonedText } from './shown.ts'
 import { shownSweeps } from './study/chart-figures.ts'
 import { loadsInWords, sweepsOfRun } from './study/sweeps.ts'
 import { agentsOf } from './timeline/agent-rows.ts'
@@ -20,8 +21,10 @@ import { withFewerAgents } from './timeline/fewer-agents.ts'
 import { heatMapOf } from './timeline/heat-map.ts'
 import { leadersOf } from './timeline/leaders.ts'
 import { machinesOverTime } from './timeline/machine-series.ts'
+import { hadMeshTrouble } from './timeline/mesh-changes.ts'
 import { type Moments, momentsOf } from './timeline/moments.ts'
 import { shownRanges } from './timeline/rate-ranges.ts'
+import { releaseIn } from './timeline/releases.ts'
 import { seriesOf } from './timeline/series.ts'
 import type { ReportAgent, ReportData, ReportStage, StageSeries } from './types.ts'
 import { describeUnconfirmed } from './unconfirmed.ts'
@@ -37,7 +40,7 @@ export interface ReportOptions {
 
 /** Turns the contents of a result folder, finished or still running, into all the data that the report page shows. */
 export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
-  const { summary, decisions, latencies, plan } = folder
+  const { summary, decisions, latencies, plan, comparedLogs } = folder
   const moments = momentsOf(folder)
   const lacking = new Set(
     summary.stages.flatMap(({ sequence, missing }) => missing.map((name) => `${sequence} ${name}`)),
@@ -96,6 +99,8 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     ),
     open: null,
     leaders,
+    hadMeshTrouble: hadMeshTrouble(summary, folder.observed),
+    ...(comparedLogs && { agreement: agreementOf(comparedLogs, summary) }),
     events: eventsOf(summary, { stages, agents, leaders }),
     series,
     ranges: shownRanges(folder.totals.filter(({ sequence }) => measured.has(sequence))),
@@ -108,6 +113,11 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
   }
+}
+
+function agreementOf(comparison: LogComparison, { agents }: RunSummary): TonedText {
+  const text = describeComparedLogs(comparison, agents.length)
+  return comparison.decisions.disagreement === null ? { text } : { text, tone: 'bad' }
 }
 
 /** An event has the time of the leader that began its stage. The charts have that of the first leader. */
@@ -139,6 +149,7 @@ function testedOf({ outline, storage, agents, machines }: RunSummary): string[] 
 
 function stageOf(stage: StageSummary, moments: Moments, isMeasured: boolean): ReportStage {
   const { sequence } = stage
+  const release = releaseIn(stage, moments)
   const agents = stage.agents.map(({ startedAt: _, endedAt: __, offsetMs: ___, ...agent }) => {
     const { from, to } = moments.workOf(sequence, agent.name) ?? { from: 0, to: 0 }
     return { ...agent, from, to }
@@ -153,7 +164,7 @@ function stageOf(stage: StageSummary, moments: Moments, isMeasured: boolean): Re
     ...stage,
     ...(rateChanges.length > 0 && { rateChanges }),
     isMeasured,
-    barrierWaitMs: barrierWaitMs(stage),
+    release: release && describeRelease(release),
     medianRate: medianRate(stage),
     from: moments.startOf(sequence),
     to: moments.endOf(sequence),

@@ -15,6 +15,8 @@ export interface RunNow {
   readonly term: number
   /** Null while no plan is running. */
   readonly plan: PlanNow | null
+  /** Why the last plan didn't start. Missing if it did, or if there was none. */
+  readonly startFailure?: string
   /** The result folder of the plan that has ended, on the machine that serves the page. Missing until it is written. */
   readonly results?: string
 }

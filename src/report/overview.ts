@@ -162,7 +162,7 @@ function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Over
  * many agents began the run.
  */
 function incompleteLine(stage: StageSummary, began: number): TonedText {
-  const { sequence, name, outcome, counted, partial, seconds } = stage
+  const { sequence, name, outcome, counted, partial, seconds, waitedMs } = stage
   const of = (count: number): string =>
     count === began ? plural(count, 'agent') : `${count} of ${plural(began, 'agent')}`
   const wereAway = stage.unseen !== undefined || stage.agents.some(({ lateByMs }) => lateByMs !== undefined)
@@ -175,15 +175,8 @@ function incompleteLine(stage: StageSummary, began: number): TonedText {
     partial.length === 0 ? of(counted.length) : stopped,
     formatSeconds(seconds),
   ]
-  const waitMs = barrierWaitMs(stage)
-  if (waitMs > 0 && began > 1) parts.push(`barrier wait ${formatMilliseconds(waitMs)}`)
+  if (waitedMs > 0 && began > 1) parts.push(`barrier wait ${formatMilliseconds(waitedMs)}`)
   return { text: parts.join(' | '), tone: outcome === 'degraded' ? 'warning' : 'bad' }
-}
-
-/** Longest time from an agent's end of the stage to the start of the next one, ms. Older folders only have that of the leader. */
-export function barrierWaitMs({ agents, waitedMs }: Pick<StageSummary, 'agents' | 'waitedMs'>): number {
-  const waits = agents.flatMap((agent) => agent.waitedMs ?? [])
-  return waits.length === 0 ? waitedMs : Math.max(...waits)
 }
 
 /** Returns a line about the storage of each target: "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */

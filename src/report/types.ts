@@ -1,12 +1,12 @@
 /**
- * Everything that a report shows, for report.html and for the live page. Data only, so that the page's code can be checked
+ * Everything that a report shows, for report.html and for the live page. It only imports types, so that the page's code can be checked
  * against it. Times are seconds after `origin` on one clock, unless the name says otherwise.
  */
 
 import type { Figures } from '../criteria/stage-schema.ts'
 import type { RunSummary, StageSummary } from '../criteria/summary-schema.ts'
 import type { About } from '../shared/about.ts'
-import type { Chart, Overview } from './shown.ts'
+import type { Chart, Overview, TonedText } from './shown.ts'
 import type { ShownSweep } from './study/chart-types.ts'
 import type { MachinesOverTime } from './timeline/machine-types.ts'
 import type { AgentSeries, ShownRange, StageSeries } from './timeline/series-types.ts'
@@ -52,6 +52,10 @@ export interface ReportData extends Readonly<Summary> {
   /** The running stage, added by the live page; null in a result folder. */
   readonly open: OpenStage | null
   readonly leaders: readonly LeaderPeriod[]
+  /** The run had a loss, a takeover or a planned fault, so the timeline is on the first screen. */
+  readonly hadMeshTrouble: boolean
+  /** Whether the agents' decision logs agree. Missing if nobody has compared them. */
+  readonly agreement?: TonedText
   /** In order of time. */
   readonly events: readonly ReportEvent[]
   readonly series: readonly StageSeries[]
@@ -101,10 +105,11 @@ export interface ReportAgent {
 
 /**
  * A section of an agent's lane: `work`, `failed` and `partial` (stopped early) are its stage, `wait` the barrier after it,
- * `silent` a stage without a report, `away` the time until it came back, `open` the running stage.
+ * `readying` its other time between two stages, `delayed` a planned delay, `silent` a stage without a report,
+ * `away` the time until it came back, `open` the running stage.
  */
 export interface Span {
-  readonly kind: 'work' | 'failed' | 'partial' | 'wait' | 'silent' | 'away' | 'open'
+  readonly kind: 'work' | 'failed' | 'partial' | 'wait' | 'readying' | 'delayed' | 'silent' | 'away' | 'open'
   readonly sequence: number
   readonly from: number
   readonly to: number
@@ -126,8 +131,8 @@ export interface ReportStage extends Readonly<Omit<StageSummary, 'agents'>> {
   readonly agents: readonly AgentFigures[]
   /** False for stages that only prepare or clean up. */
   readonly isMeasured: boolean
-  /** Longest time that an agent waited for the others after this stage, ms. */
-  readonly barrierWaitMs: number
+  /** The release of its barrier, in the words of a node's log; null if there was none. */
+  readonly release: string | null
   /** IOPS of the median agent; null for fewer than two. */
   readonly medianRate: number | null
 }
@@ -171,9 +176,15 @@ export interface OpenAgent {
 }
 
 export interface Trouble {
-  readonly kind: 'dead' | 'killed' | 'silent' | 'paused' | 'errors' | 'slow'
+  /** `unknown`: the page has no news of the agent, but that may be the fault of the agent that it follows. */
+  readonly kind: 'dead' | 'killed' | 'silent' | 'unknown' | 'paused' | 'errors' | 'slow'
   /** Such as "silent for 12 s". */
   readonly text: string
+}
+
+/** Tells whether an agent's figures are too old to show. */
+export function isUnheard(trouble: Trouble | undefined): boolean {
+  return trouble?.kind === 'silent' || trouble?.kind === 'unknown'
 }
 
 export interface LeaderPeriod {

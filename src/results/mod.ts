@@ -39,7 +39,14 @@ export { findingOf } from './finding/finding.ts'
 export { isSamePart } from './finding/servers.ts'
 export type * from './finding/types.ts'
 export { damageCause, damageError, withDamage, withDisagreement, withLeft, withUnwritten } from './folder/damage.ts'
-export { type ComparedLogs, compareDecisionLogs } from './folder/decision-logs.ts'
+export {
+  type ComparedLogs,
+  compareDecisionLogs,
+  type LogComparison,
+  OF_COMMAND,
+  readLogComparison,
+  writeLogComparison,
+} from './folder/decision-logs.ts'
 export { DeferredFolder } from './folder/deferred-folder.ts'
 export { EditionJournal, readEditions, removeEditions, tornEditionFiles } from './folder/editions/edition-journal.ts'
 export {
@@ -67,7 +74,7 @@ export { planAsItRan } from './folder/migrations/shown.ts'
 export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
 export { OWNER_ONLY, PLAN, planFileIn, SHOWN_PLAN } from './folder/plan-files.ts'
 export { readPerf, readTotals } from './folder/read-logs.ts'
-export { type ResultFolder, readDecisions, readRemains } from './folder/reader.ts'
+export { type ResultFolder, readDecisions, readObserved, readRemains } from './folder/reader.ts'
 export {
   readInspected,
   rebuildResults,

@@ -139,6 +139,7 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
         },
         report,
         30_000,
+        { name: 'host-2', newsSince: Number.NEGATIVE_INFINITY },
       ),
     }
     const events = Object.entries({ report, now }).map(

@@ -115,6 +115,7 @@ describe('the report of a run whose leader was lost', () => {
     expect(alpha?.fateText).toContain('read')
     expect(alpha?.spans.map(({ kind, sequence }) => [kind, sequence])).toEqual([
       ['work', 1],
+      ['readying', 1],
       ['wait', 1],
       ['silent', 2],
     ])
@@ -131,12 +132,12 @@ describe('the report of a run whose leader was lost', () => {
     )
   })
 
-  it('shows waits from the end of a stage to the next start', () => {
+  it('shows the barrier wait that the release has recorded, up to that release', () => {
     const waits = data.agents[1]?.spans.filter(({ kind }) => kind === 'wait') ?? []
     expect(waits.map(({ sequence, from, to }) => [sequence, from, to])).toEqual([
-      [1, 3, 4.25],
+      [1, 4, 4.25],
       [2, 7.25, 7.5],
-      [3, 8.5, 9.75],
+      [3, 9.5, 9.75],
     ])
   })
 

@@ -2,6 +2,7 @@
 
 import type { RunSummary } from '../../criteria/mod.ts'
 import {
+  isUnheard,
   type LaneNow,
   machinesOverTime,
   type OpenAgent,
@@ -23,7 +24,7 @@ import type { Documents } from './hub.ts'
 import { ALL } from './live-samples.ts'
 import type { MissedEditions } from './missed-editions.ts'
 import type { Standpoint } from './standpoint.ts'
-import { troublesOf } from './trouble.ts'
+import { type Source, troublesOf } from './trouble.ts'
 import type { RunWatch, WatchedPlan } from './watch.ts'
 
 export interface LiveOptions {
@@ -64,10 +65,12 @@ export function liveDocuments(
         running.stage.readFrom(running.editions)
         missed?.fetch(running)
       }
-      const plan = running && report && planNow(running, report, clock())
+      const source = { name: standpoint.source(), newsSince: standpoint.newsSince() }
+      const plan = running && report && planNow(running, report, clock(), source)
       const { term } = standpoint.state()
       const results = watch.resultsDir === null ? {} : { results: watch.resultsDir }
-      return { run, node: standpoint.source(), version, peers, leader: standpoint.leader(), term, plan, ...results }
+      const failure = watch.startFailure === null ? {} : { startFailure: watch.startFailure }
+      return { run, node: source.name, version, peers, leader: standpoint.leader(), term, plan, ...results, ...failure }
     },
   }
 }
@@ -80,6 +83,7 @@ export function planNow(
   watched: Pick<WatchedPlan, 'view' | 'changedAt' | 'stage' | 'summary' | 'machines'>,
   report: Pick<ReportData, 'plan' | 'stages' | 'origin' | 'series'>,
   now: number,
+  source: Source,
 ): PlanNow | null {
   const { view, changedAt, stage: live } = watched
   const { sequence, agents, openedAt } = view
@@ -94,7 +98,7 @@ export function planNow(
   const whole = { sequence, from, to: seconds(now), text: stage.name }
   const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
   const killed = live.happenings.killed().union(goneByKill(watched.summary()))
-  const { slow, byName } = troublesOf(view, stage, live.samples, now, killed)
+  const { slow, byName, blindness } = troublesOf(view, stage, live.samples, now, killed, source)
   const byTime = timeShare(view, now)
   const awaited = agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name)
   const known = live.samples.counts()
@@ -117,7 +121,7 @@ export function planNow(
   return {
     plan: report.plan,
     seconds: whole.to,
-    notice: [silence || pause, ...underWay].filter((part) => part !== '').join(', '),
+    notice: [blindness || silence || pause, ...underWay].filter((part) => part !== '').join(', '),
     totals: {
       ...totals,
       ops: Math.max(totals.ops, known.ops),
@@ -159,7 +163,7 @@ function totalOf({ total: { histograms: _, ...line }, ...series }: StageSeries):
 
 /** Its next report will add to the total. */
 function isAwaited({ state, progress }: AgentView, trouble: Trouble | undefined): boolean {
-  return state === 'working' && trouble?.kind !== 'silent' && progress?.seconds !== 0 && progress?.isOver !== true
+  return state === 'working' && !isUnheard(trouble) && progress?.seconds !== 0 && progress?.isOver !== true
 }
 
 /** `whole`: the stage up to now. `stopped`: when the agent stopped running, if it has. */

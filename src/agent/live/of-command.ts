@@ -153,6 +153,12 @@ export class CommandPages implements Standpoint {
     this.#status = { askedAt: performance.now(), answer }
   }
 
+  /** Shows why the command ends, if its plan never started. */
+  failed(reason: string): void {
+    const { watch } = this.#pages
+    if (watch.shown === null && !this.#options.isAttached) watch.failToStart(reason)
+  }
+
   /** Names the result folder on the live page. */
   wroteResults(dir: string): void {
     this.#pages.watch.resultsDir = dir
@@ -254,6 +260,10 @@ export class CommandPages implements Standpoint {
 
   isCutOff(): boolean {
     return !this.#isOver && this.#heardAt !== null && Date.now() - this.#heardAt > SILENCE_MAX_MS
+  }
+
+  newsSince(): number {
+    return (this.isCutOff() ? null : this.#currentAt) ?? Number.POSITIVE_INFINITY
   }
 
   state(): ReturnType<Standpoint['state']> {

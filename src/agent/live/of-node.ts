@@ -27,6 +27,10 @@ export interface NodePages extends Pick<RunWatch, 'outline' | 'editions' | 'unde
   close(): void
 }
 
+/** Only the node that took the plan hears the reason. */
+const WITHDRAWN =
+  'The agents gave up its start, and the command that submitted it says why. This node waits for the next plan.'
+
 /**
  * Starts serving a node's live pages, metrics and status on `server`, and feeds them with the mesh's events. Call it right after creating
  * the mesh, before the first event.
@@ -35,6 +39,7 @@ export function openNodePages(server: HttpServer, { mesh, status, ...options }: 
   const pages = new Pages(server, { ...options, mesh, standpoint: standpointOf(mesh, status) })
   mesh.onEvent((event) => {
     if (event.type === 'rejected' || event.type === 'refused') pages.metrics.rejected(event.reason)
+    if (event.type === 'plan_withdrawn') pages.watch.failToStart(WITHDRAWN)
     if (event.type === 'agent_progress') {
       const parsed = agentProgressSchema.safeParse(event.data)
       if (parsed.success) pages.progress(event.from, event.name, parsed.data)
@@ -87,6 +92,7 @@ function standpointOf(mesh: Mesh, status: () => PeerStatus): Standpoint {
     leader: () => leaderOf(mesh),
     isLeader: () => mesh.status().role === 'leader',
     isCutOff: () => false,
+    newsSince: () => Number.NEGATIVE_INFINITY,
     state() {
       const { term, clock, plan } = mesh.status()
       return { term, clock, isInPlan: plan !== null }

@@ -16,6 +16,8 @@ export interface Standpoint {
   isLeader(): boolean
   /** No agent is heard while a plan runs, so nothing is known about its load. */
   isCutOff(): boolean
+  /** Since when the news of the source have come without a gap, own clock, ms. Infinity while none come. */
+  newsSince(): number
   state(): Pick<CoreStatus, 'term' | 'clock'> & { readonly isInPlan: boolean }
   /** Null if no agent tells it. */
   status(): Promise<PeerStatus | null>

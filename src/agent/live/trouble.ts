@@ -18,7 +18,16 @@ const LATENCY_NOISE_NS = 1e6
 
 type Samples = Pick<StageSamples, 'recent'>
 
+/** The agent through which the page gets all its news. */
+export interface Source {
+  readonly name: string
+  /** See `Standpoint`. */
+  readonly newsSince: number
+}
+
 export interface Troubles {
+  /** Why the state of some agents is unknown; empty if none is. */
+  readonly blindness: string
   /** Agents that do far fewer operations than the others, the slowest first. */
   readonly slow: readonly { readonly name: string; readonly percent: number }[]
   /** By name. An agent only has its worst trouble. */
@@ -32,9 +41,11 @@ export function troublesOf(
   samples: Samples,
   now: number,
   killed: ReadonlySet<string>,
+  source: Source,
 ): Troubles {
   const working = view.agents.filter(({ state }) => state === 'working')
   const silent = silentOf(view, working, now)
+  const unknown = unknownOf(view, silent, now, source)
   const heard = working.filter(({ name, progress }) => !silent.has(name) && progress?.seconds && !progress.isOver)
   const slow = slowOf(heard, stage, samples)
 
@@ -44,9 +55,29 @@ export function troublesOf(
     ...slow.map(({ name, percent }) => entry(name, 'slow', `slow, ${formatChange(-percent / 100)}`)),
     ...heard.flatMap((agent) => faultOf(agent, samples)),
     ...silent,
+    ...unknown.map((name) => entry(name, 'unknown', `no news through ${source.name}`)),
     ...view.agents.filter(({ state }) => state === 'dead').map((agent) => lossOf(agent, killed)),
   ])
-  return { slow, byName }
+  const lack = silent.has(source.name) || now < source.newsSince ? 'is silent' : 'has no news of the others'
+  const isBlind = unknown.length > 0 && !unknown.includes(source.name)
+  return { slow, byName, blindness: isBlind ? `${source.name}, which this page follows, ${lack}` : '' }
+}
+
+/**
+ * Returns the agents that only seem silent. If the source is silent or hears nobody, it can't vouch for the others. After a gap in its
+ * news, all agents need time for their next report.
+ */
+function unknownOf({ agents }: PlanView, silent: ReadonlyMap<string, Trouble>, now: number, source: Source): string[] {
+  const others = agents.filter(({ name, state }) => name !== source.name && state !== 'dead' && state !== 'excluded')
+  const unheard = others.filter(({ name }) => silent.has(name))
+  const hearsNobody = unheard.length === others.length && (others.length > 1 || silent.has(source.name))
+  if (hearsNobody && now - source.newsSince >= silentAfterMs(agents)) return unheard.map(({ name }) => name)
+
+  // The leader's word about an agent stands.
+  const isInGap = ({ name, silentMs, heardAt = now }: AgentView): boolean =>
+    silent.has(name) && silentMs === undefined && heardAt < source.newsSince
+  if (now < source.newsSince) return others.filter(isInGap).map(({ name }) => name)
+  return now - source.newsSince < silentAfterMs(agents) ? agents.filter(isInGap).map(({ name }) => name) : []
 }
 
 function lossOf(agent: AgentView, killed: ReadonlySet<string>): [string, Trouble] {

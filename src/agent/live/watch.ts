@@ -35,6 +35,8 @@ export class RunWatch {
   machines = new MachineHistory()
   /** The result folder of the shown plan. Null until it is written. */
   resultsDir: string | null = null
+  /** Why the last plan didn't start. The next start clears it. */
+  startFailure: string | null = null
   #concluded: ShownPlan | null = null
   #held: { readonly uid: string; readonly editions: Editions } | null = null
   readonly #runId: string
@@ -59,11 +61,17 @@ export class RunWatch {
     if (document.type === 'decision' && document.decision.kind === 'start') {
       if (this.plan !== null && this.plan.uid !== document.decision.plan.uid) this.machines = new MachineHistory()
       this.resultsDir = null
+      this.startFailure = null
       this.plan = new WatchedPlan(this.#runId, document.decision, at, this.machines)
       if (this.#held?.uid === this.plan.uid) this.plan.editions = this.#held.editions
     }
 
     if (this.plan?.take(document, at) === true) this.#changed()
+  }
+
+  /** Shows why a plan didn't start. It does nothing while a plan runs. */
+  failToStart(reason: string): void {
+    if (this.shown?.view.end !== null) this.startFailure = reason
   }
 
   /** Records the progress of any agent, if it is about the running stage. */

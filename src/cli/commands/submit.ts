@@ -15,7 +15,7 @@ import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { startLiveView } from '../launch/live-view.ts'
 import { startServers } from '../launch/servers/start-servers.ts'
 import { checkAgentsAgree } from '../session/agent-flags.ts'
-import { tellEnd, withMachineTable } from '../session/ending.ts'
+import { tellEnd, withFolderDetails } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { readLogsBeside } from '../session/kill-logs.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
@@ -28,7 +28,7 @@ import { followSession, type SessionEnd, type SessionOptions } from '../session/
 import { quitBy } from '../session/session-end.ts'
 import { type StopReason, watchSignals } from '../session/signals.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
-import { withKillLogs } from '../session/with-kill-logs.ts'
+import { hasPlannedFaults, wantsDecisionLogs, withComparedLogs, withKillLogs } from '../session/with-kill-logs.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
 
@@ -80,6 +80,9 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
     const end = await followWhileJoined(command, signals.first, follow)
     await live?.linger(end, signals.first)
     return end.exit
+  } catch (error) {
+    live?.failed(error)
+    throw error
   } finally {
     await Promise.all([live?.close(), servers?.close()])
   }
@@ -97,7 +100,7 @@ async function followWhileJoined(
 
   try {
     const end = await withLeftFiles(await withLogsBeside(await follow(mesh)))
-    tellEnd(await withMachineTable(end), command.runId, command)
+    tellEnd(await withFolderDetails(end), command.runId, command)
     return end
   } finally {
     await mesh.close()
@@ -112,8 +115,10 @@ function tellQuit(reason: StopReason, command: Options<'submit'>): SessionEnd {
 
 /** Nodes that were started in this folder have their decision logs beside the command's own. */
 async function withLogsBeside(end: SessionEnd): Promise<SessionEnd> {
-  if (end.results === null || (end.summary?.kills ?? end.summary?.delays) === undefined) return end
-  return await withKillLogs(end, await readLogsBeside(end.results.dir))
+  if (end.results === null || !wantsDecisionLogs(end)) return end
+
+  const logs = await readLogsBeside(end.results.dir)
+  return hasPlannedFaults(end) ? await withKillLogs(end, logs) : await withComparedLogs(end, logs)
 }
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {

@@ -108,6 +108,9 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
     })
     await live?.linger(end, signals.first)
     return end
+  } catch (error) {
+    live?.failed(error)
+    throw error
   } finally {
     await Promise.all([live?.close(), servers?.close(), leave()])
     if (!isTold) sayAftermath(aftermath)

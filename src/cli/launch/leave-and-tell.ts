@@ -1,9 +1,11 @@
 /** The order of the two last steps of a run: leaving its peers, and printing its last screen. */
 
 import { atMost } from '../../shared/system/at-most.ts'
-import { withMachineTable } from '../session/ending.ts'
+import { withFolderDetails } from '../session/ending.ts'
+import { readKillLogs } from '../session/kill-logs.ts'
 import { withLeftFiles } from '../session/left-files.ts'
 import type { Aftermath, SessionEnd } from '../session/session-end.ts'
+import { wantsDecisionLogs, withComparedLogs } from '../session/with-kill-logs.ts'
 import { say } from '../terminal/say.ts'
 import type { LooseEnds } from './loose-ends.ts'
 
@@ -35,14 +37,22 @@ export async function leaveAndTell(
   const isFinal = end.status === 'completed' && !mayBeDoubted
   const isLate = (await (isFinal ? atMost(HOLD_RESULTS_MS, settled) : settled)) === 'late'
 
-  const whole = (await looseEnds?.complete(end, quit)) ?? end
-  const told = await withMachineTable(isLate ? whole : await withLeftFiles({ ...whole, aftermath }))
+  const compared = isLate ? end : await withFetchedLogs(end)
+  const whole = (await looseEnds?.complete(compared, quit)) ?? compared
+  const told = await withFolderDetails(isLate ? whole : await withLeftFiles({ ...whole, aftermath }))
   tell(told)
 
   await settled
   if (isLate) sayAftermath(aftermath)
   await left
   return told
+}
+
+/** Compares the decision logs that leaving has fetched. With planned faults, the command has waited for them, and compared them already. */
+async function withFetchedLogs(end: SessionEnd): Promise<SessionEnd> {
+  const { results, summary, killLogs, isWhole } = end
+  if (results === null || summary === null || !isWhole || killLogs !== undefined || !wantsDecisionLogs(end)) return end
+  return await withComparedLogs(end, await readKillLogs(results.dir, summary.agents))
 }
 
 /** Prints what stays on hosts and storage, if no last screen does. */

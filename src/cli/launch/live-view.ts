@@ -11,6 +11,7 @@ import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { Options } from '../arguments/command-table.ts'
+import { whyOf } from '../session/last-lines.ts'
 import type { SessionEnd, Watcher } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
 import { inCache, writePrivate } from './remote/run-state.ts'
@@ -91,6 +92,7 @@ export class LiveView {
   /** Shows the results, and waits while somebody may still read them, or until `stop`. */
   async linger(end: SessionEnd, stop: Promise<unknown>): Promise<void> {
     const { status, summary } = end
+    if (summary === null && !end.mayGoOn) this.#pages?.failed(`${whyOf(end)}.`)
     if (end.mayGoOn || status === 'interrupted') return
     await this.#parts.counters?.remove()
     if (summary === null) return
@@ -98,6 +100,11 @@ export class LiveView {
     const over = Promise.race([this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs)), stop])
     if ((await atMost(LINGER_TOLD_MS, over)) === 'late') say('The live view stays open. Press Ctrl-C to close it.')
     await over
+  }
+
+  /** Shows the error with which the command ends, if its plan never started. */
+  failed(error: unknown): void {
+    this.#pages?.failed(describeFailure(error).message)
   }
 
   /** Null if there is nothing to show. */

@@ -1,16 +1,21 @@
-/** What the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat them. Pure. */
+/**
+ * What the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat them. It also has
+ * the takeovers and losses that no other line tells. Pure.
+ */
 
 import { someOf } from '../../barrier/mod.ts'
 import { type PlannedFault, plannedFaultsIn, type StageSummary } from '../../criteria/mod.ts'
 import { readFault } from '../../plan/mod.ts'
+import { describeComparedLogs, lostAtLastBarrier, type Takeover, takeoversIn } from '../../report/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import type { DelayKind, FaultFlags, FaultKind } from '../../shared/deeds.ts'
-import { formatMilliseconds, plural } from '../../shared/format.ts'
+import { formatMilliseconds } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
 import { printable } from '../../shared/width.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
-import { COMMAND, type Killed, type KillLogs } from './kill-logs.ts'
+import type { Killed, KillLogs } from './kill-logs.ts'
 import { commandLine } from './leftovers.ts'
+import type { SessionEnd } from './session-end.ts'
 
 /**
  * Returns all kills of a run, from the agents' logs and from its summary, with the comparison of the decision logs. Null if no fault was
@@ -82,7 +87,7 @@ export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAf
   const lines = [
     ...told.map(({ line }) => line),
     ...describeLacking(told.length > 0, unreached, lacksLogs, hasDelays),
-    describeLogs(logs, summary?.agents.length ?? 0),
+    describeComparedLogs(logs, summary?.agents.length ?? 0),
   ]
   if (summary !== null && told.length > 0 && planned.length > 0 && backAfter !== undefined) {
     const flags = { ...sameFaults(summary), backAfter: backAfter === null ? null : durationText(backAfter) }
@@ -92,6 +97,50 @@ export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAf
     )
   }
   return lines.map(printable).join('\n')
+}
+
+/**
+ * Returns a line for the takeovers that no planned fault explains, and for the losses that no decision has. The checks and warnings tell
+ * all other losses.
+ */
+export function describeUnplanned(end: Pick<SessionEnd, 'summary' | 'killLogs' | 'observed' | 'killedHere'>): string[] {
+  const { summary, killLogs, observed = [], killedHere = [] } = end
+  if (summary === null) return []
+
+  const { kills = [] } = chaosOf(summary, killLogs) ?? {}
+  const isTold = ({ from, to, stage }: Takeover): boolean =>
+    kills.some(({ agent, successor }) => agent === from && successor === to) ||
+    stage?.delayed?.some(({ agent }) => agent === from) === true
+  const takeovers = takeoversIn(summary, observed).filter((one) => !isTold(one))
+
+  const excluded = new Set(summary.stages.flatMap((stage) => stage.excluded.map(({ name }) => name)))
+  const ended = killedHere.filter((name) => summary.status === 'completed' && !excluded.has(name))
+  const closed = [...lostAtLastBarrier(summary, observed).keys()].filter((name) => !ended.includes(name))
+  return [
+    ...describeLateLoss(ended, 'its process ended', 'their processes ended'),
+    ...describeLateLoss(closed, 'its connection closed', 'their connections closed'),
+    ...describeTakeovers(takeovers),
+  ].map(printable)
+}
+
+function describeLateLoss(names: readonly string[], ofOne: string, ofSeveral: string): string[] {
+  if (names.length === 0) return []
+
+  const [lost, whose] = names.length === 1 ? [`was lost (${ofOne})`, 'its'] : [`were lost (${ofSeveral})`, 'their']
+  return [`${someOf(names)} ${lost} at the end of the plan, after reporting all ${whose} work.`]
+}
+
+/** More takeovers share a line. */
+const TAKEOVER_LINES_MAX = 3
+
+function describeTakeovers(takeovers: readonly Takeover[]): string[] {
+  if (takeovers.length > TAKEOVER_LINES_MAX)
+    return [`The leader changed ${takeovers.length} times, to ${someOf(takeovers.map(({ to }) => to))}.`]
+
+  return takeovers.map(({ from, to, stage }) => {
+    const when = stage === undefined ? '' : ` in stage ${stage.sequence} (${stage.name})`
+    return `${to} took over from ${from} as leader${when}.`
+  })
 }
 
 /** `unreached`: faults at whose barriers nothing was decided. If logs are missing, such a fault may have happened all the same. */
@@ -169,33 +218,6 @@ function describeBarrier({ sequence, barrierMs }: Killed, summary: RunSummary | 
 
   // Without the time of the kill, the wait of the first agent is the nearest figure.
   return isAborted ? 'The barrier aborted the run.' : `Agents waited up to ${formatMilliseconds(stage.waitedMs)}.`
-}
-
-function describeLogs({ decisions, isOfFolders }: KillLogs, agentCount: number): string {
-  const { read, unread, disagreement } = decisions
-  const notRead =
-    unread.length === 0 ? '' : ` Not compared: the logs of ${someOf(unread)}, which this command couldn't read.`
-  if (disagreement !== null) {
-    const { one, other, sequence } = disagreement
-    return `The decision logs of ${one} and ${other} DIFFER at barrier ${sequence}.${notRead}`
-  }
-
-  const agents = read.filter(({ owner }) => owner !== COMMAND)
-  if (agents.length < 2) return `It is unknown whether the agents' decision logs agree.${notRead}`
-
-  const most = Math.max(...read.map((one) => one.decisions))
-  const short = agents.filter((one) => one.decisions < most)
-  const extent = short.length === 0 ? `on ${plural(most, 'decision')}` : 'as far as they go'
-  if (isOfFolders) {
-    const rest = agents.length < agentCount ? ` The run had ${agentCount} agents.` : ''
-    return `The decision logs in this result folder and the ${agents.length} beside it agree ${extent}.${rest}${notRead}`
-  }
-
-  const whose = `${unread.length === 0 ? 'all ' : ''}${agents.length} agents`
-  if (short.length === 0) return `The decision logs of ${whose} agree ${extent}.${notRead}`
-
-  const counts = short.map(({ owner, decisions: count }) => `${owner} logged the first ${count}`)
-  return `The decision logs of ${whose} agree. There were ${most} decisions, and ${someOf(counts)}.${notRead}`
 }
 
 /** Returns the values of the flags, with the agent that was drawn in place of each `random`. */

@@ -6,11 +6,12 @@ import path from 'node:path'
 import { besideVerdict, VERDICTS } from '../../criteria/mod.ts'
 import { storedPlan } from '../../plan/inherited.ts'
 import { findingsInJson, readShownMachines, renderLastScreen } from '../../report/mod.ts'
+import { readObserved } from '../../results/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printJson } from '../terminal/json.ts'
 import type { Announced } from '../terminal/notices.ts'
 import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
-import { chaosOf, describeChaos } from './chaos-lines.ts'
+import { chaosOf, describeChaos, describeUnplanned } from './chaos-lines.ts'
 import { lastLinesOf, verdictOfEnd, whyOf } from './last-lines.ts'
 import type { Started } from './leftovers.ts'
 import type { SessionEnd, SessionOptions } from './session.ts'
@@ -28,15 +29,16 @@ export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
   readonly signals?: StopSignals | undefined
 }
 
-/** Returns the end with the table of the machines, which only the result folder has. The results of the load don't depend on it. */
-export async function withMachineTable(end: SessionEnd): Promise<SessionEnd> {
+/** Returns the end with what only the result folder has: the observations and the table of the machines. The results don't depend on them. */
+export async function withFolderDetails(end: SessionEnd): Promise<SessionEnd> {
   if (end.results === null || end.summary === null || !end.isWhole) return end
 
+  const observed = await readObserved(end.results.dir).catch(() => [])
   try {
-    return { ...end, machines: await readShownMachines(end.results.dir, end.summary) }
+    return { ...end, observed, machines: await readShownMachines(end.results.dir, end.summary) }
   } catch (error) {
     say(`warning: cannot show what the servers did: ${describeFailure(error).message}`)
-    return end
+    return { ...end, observed }
   }
 }
 
@@ -97,18 +99,20 @@ function savePlan(yaml: string): string | null {
 }
 
 /** The folder and the results, after an empty line; '' if there are none. */
-function describeResults({ summary, killLogs, results, machines, unwritten }: SessionEnd, command: Started): string {
+function describeResults(end: SessionEnd, command: Started): string {
+  const { summary, killLogs, results, machines, unwritten } = end
   // People find the folder beside the verdict. Scripts may read this line.
   const folder = results === null || canRedraw(process.stdout) ? '' : `results: ${results.dir}`
 
   // What came of --kill is part of the answer.
   const chaos = chaosOf(summary, killLogs)
   const backAfter = 'backAfter' in command ? command.backAfter : undefined
-  const kills = chaos === null ? '' : wrapToStream(describeChaos(chaos, summary, backAfter), process.stdout)
+  const lines = [...describeUnplanned(end), ...(chaos === null ? [] : [describeChaos(chaos, summary, backAfter)])]
+  const ofMesh = lines.map((text) => wrapToStream(text, process.stdout)).join('\n')
 
   const screen = { machines, tellsKills: chaos !== null, toldCause: unwritten && 'FOLDER_UNWRITTEN' }
   const table = summary === null ? '' : renderLastScreen(summary, screen, lookOf(process.stdout))
-  return [folder, table, kills].map((block) => block && `\n${block}\n`).join('')
+  return [folder, table, ofMesh].map((block) => block && `\n${block}\n`).join('')
 }
 
 /** The report if there is one, else what there is of the results. */

@@ -5,7 +5,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { z } from 'zod'
-import { agentFolder, type ComparedLogs, compareDecisionLogs } from '../../results/mod.ts'
+import { agentFolder, compareDecisionLogs, type LogComparison, OF_COMMAND } from '../../results/mod.ts'
 import { jsonIn } from '../../shared/json-in.ts'
 import { FOLDER_NAME, foldersIn } from './earlier-runs.ts'
 
@@ -25,15 +25,9 @@ export interface Killed {
   readonly returnedAt?: number | null
 }
 
-export interface KillLogs {
+export interface KillLogs extends LogComparison {
   readonly kills: readonly Killed[]
-  readonly decisions: ComparedLogs
-  /** The owners of the logs are result folders, which don't say whose they are. */
-  readonly isOfFolders?: true
 }
-
-/** The owner of the result folder's own decisions.jsonl. No agent can have this name. */
-export const COMMAND = 'this command'
 
 /**
  * Returns a function that gives the next path for a decision log of an agent's processes in the result folder `dir`: decisions.1.jsonl,
@@ -49,7 +43,7 @@ export function placesOfDecisions(dir: string, agent: string): () => string {
  */
 export async function readKillLogs(dir: string, agents: readonly string[]): Promise<KillLogs> {
   const processes: ProcessLog[] = []
-  const decisionLogs = [{ owner: COMMAND, files: [path.join(dir, 'decisions.jsonl')] }]
+  const decisionLogs = [{ owner: OF_COMMAND, files: [path.join(dir, 'decisions.jsonl')] }]
 
   for (const agent of agents) {
     const folder = path.join(dir, agentFolder(agent))
@@ -84,7 +78,7 @@ export async function readLogsBeside(dir: string): Promise<KillLogs | undefined>
   if (others.length < 2) return undefined
 
   const logs = others.sort().map((name) => ({ owner: name, files: [logIn(name)] }))
-  const decisions = await compareDecisionLogs([{ owner: COMMAND, files: [logIn(own)] }, ...logs])
+  const decisions = await compareDecisionLogs([{ owner: OF_COMMAND, files: [logIn(own)] }, ...logs])
   return { kills: [], decisions, isOfFolders: true }
 }
 

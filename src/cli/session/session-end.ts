@@ -4,7 +4,7 @@ import { describeEnding, type Ending, type PlanStatus, type StopRequest } from '
 import type { Leftover } from '../../criteria/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { ShownMachines } from '../../report/shown.ts'
-import type { PlanResults, RunSummary } from '../../results/mod.ts'
+import type { Observation, PlanResults, RunSummary } from '../../results/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import type { KillLogs } from './kill-logs.ts'
 import type { StopReason } from './signals.ts'
@@ -75,9 +75,13 @@ export interface SessionEnd {
   readonly additions?: readonly string[]
   /** Lines with the end of what failed commands have printed. They are private, so only the screen gets them. */
   readonly failedOutput?: readonly string[]
-  /** Only with `--servers`: see `withMachineTable`. */
+  /** Only with `--servers`: see `withFolderDetails`. */
   readonly machines?: ShownMachines | undefined
-  /** Only with `--kill`. */
+  /** What the followed agents saw of elections and connections: see `withFolderDetails`. */
+  readonly observed?: readonly Observation[]
+  /** The command's own local agents that a signal has ended, before the command stopped any. */
+  readonly killedHere?: readonly string[]
+  /** Only with planned faults. */
   readonly killLogs?: KillLogs
 }
 

@@ -6,7 +6,15 @@ import { SERVERS_FILE } from '../../results/folder/servers/records.ts'
 import { agentRowsIn } from '../../results/folder/stage-rows.ts'
 import { ClientRows, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
-import { type ResultFolder, type RunSummary, readDecisions, readPerf, serverBatchesIn } from '../../results/mod.ts'
+import {
+  type LogComparison,
+  type ResultFolder,
+  type RunSummary,
+  readDecisions,
+  readLogComparison,
+  readPerf,
+  serverBatchesIn,
+} from '../../results/mod.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import type { ShownMachines } from '../shown.ts'
 import { type TimedStage, timedStagesOf } from '../window/run-times.ts'
@@ -22,6 +30,8 @@ const SAME_CLOCK_MS = 20
 /** The contents of a result folder for a page. */
 export interface PageFolder extends ResultFolder {
   readonly shownMachines?: ShownMachines | undefined
+  /** Only if a command has compared the agents' decision logs. */
+  readonly comparedLogs?: LogComparison | undefined
 }
 
 type Run = Pick<ResultFolder, 'summary' | 'decisions' | 'perf'>
@@ -30,14 +40,14 @@ type Sink = (side: Side, row: MachineRow) => void
 /** The table of the newest page. The last screen has the same table, and a second pass over a long run would take minutes. */
 let newest: { readonly version: string; readonly shown: ShownMachines | undefined } | undefined
 
-/** Returns the contents of the folder `dir` with what its machines did, over time and for each measured row. */
+/** Returns the contents of the folder `dir` with what only a page needs: what its machines did, and the comparison of the decision logs. */
 export async function withMachines(dir: string, folder: ResultFolder): Promise<PageFolder> {
   const version = await versionOf(dir)
   const machines = new MachineHistory()
   const shown = shownMachines(await readMeasuredRows(dir, folder, machines))
 
   if (version !== null) newest = { version, shown }
-  return { ...folder, machines, shownMachines: shown }
+  return { ...folder, machines, shownMachines: shown, comparedLogs: await readLogComparison(dir) }
 }
 
 /** Returns the table of the machines for a terminal, or nothing in a run without `--servers`. Throws ResultsError. */

@@ -3,7 +3,7 @@
 import { KILLED } from '../../shared/deeds.ts'
 import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import type { PlanNow } from '../now.ts'
-import type { OpenAgent, Trouble } from '../types.ts'
+import { isUnheard, type OpenAgent, type Trouble } from '../types.ts'
 import { type Child, h, percent } from './dom.ts'
 import { choice, folded } from './view.ts'
 
@@ -27,6 +27,7 @@ const CONDITIONS: Readonly<
   slow: { sign: '▼', text: 'slow', isTrouble: true },
   excluded: { sign: '⊘', text: 'excluded', isTrouble: true },
   killed: { sign: '◆', text: KILLED, isTrouble: true },
+  unknown: { sign: '…', text: 'unknown' },
   working: { sign: '', text: 'running' },
   ready: { sign: '✓', text: 'done, waiting' },
 }
@@ -73,7 +74,7 @@ function wordsOf(agent: OpenAgent): string {
 
 /** Empty if they are unknown or old. */
 function figuresOf({ state, progress, trouble }: OpenAgent): string {
-  if (progress === null || state !== 'working' || trouble?.kind === 'silent') return ''
+  if (progress === null || state !== 'working' || isUnheard(trouble)) return ''
   const { opsPerSecond, mibPerSecond, p99Us } = progress
   const parts = [mibPerSecond > 0 && formatThroughput(mibPerSecond), p99Us > 0 && `p99 ${formatMicroseconds(p99Us)}`]
   return [`${formatRate(opsPerSecond)} ops/s`, ...parts].filter(Boolean).join(' · ')

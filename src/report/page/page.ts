@@ -1,5 +1,6 @@
 /** The report page: its sections, and links to them. */
 
+import { sum } from '../../shared/numbers.ts'
 import type { ReportData } from '../types.ts'
 import { agentsSection } from './agents.ts'
 import { topBar } from './charts/bar.ts'
@@ -36,6 +37,10 @@ const LINKS: Readonly<Record<string, string>> = {
 
 /** Further charts are shown on request, so that the page stays quick. */
 const CHARTS_SHOWN = 6
+/** The first screen has room for this many lines above the timeline. A headline counts as two. */
+const ANSWER_LINES_MAX = 9
+/** A line of the page has about this many characters. */
+const LINE_CHARS = 130
 
 /**
  * Draws the whole report page, and sets the document's title. `now`: the section of the live page. `data` is null there before the first
@@ -53,15 +58,16 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
   const isRunning = data.status === 'running' && now !== null
   const course = !isRunning && [leadsWithMachines(data) && machinesSection(data), courseSection(data)]
   const charts = chartsSection(data)
+  const timeline = timelineSection(data)
+  const top = [diagnosisSection(overview), answerSection(data)]
+  if (data.hadMeshTrouble) top.splice(hasShortAnswer(data) ? top.length : 0, 0, timeline)
   const first = [
     // While the plan runs, it has no verdict to begin with.
     isRunning ? [now, headSection(data)] : [headSection(data), now],
-    diagnosisSection(overview),
-    answerSection(data),
+    top,
     isEventful(data) ? [course, hasSlowHosts && hosts, charts] : [hasSlowHosts && hosts, charts, course],
   ]
   const results = [warningsSection(data), recordSection(data), stagesSection(data), iterationsSection(overview)]
-  const details = [overTimeSection, distributionSection, timelineSection, agentsSection, planSection]
   const main = h(
     'main',
     {},
@@ -70,10 +76,18 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
     !hasSlowHosts && hosts,
     // The clients alone are a detail.
     !leadsWithMachines(data) && machinesSection(data),
-    details.map((section) => section(data)),
+    [overTimeSection(data), distributionSection(data), !data.hadMeshTrouble && timeline],
+    [agentsSection(data), planSection(data)],
   )
   const links = [...main.children].map(({ id }) => id in LINKS && h('li', {}, h('a', { href: `#${id}` }, LINKS[id])))
   return [topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links)), theme), main, zoomBar(data)]
+}
+
+/** Tells whether the answer leaves room for the timeline below it, on a screen that is 800 pixels high. */
+function hasShortAnswer({ overview: { headlines, findings, reasons, beside, diagnosis } }: ReportData): boolean {
+  const texts = [...headlines.flatMap(({ notes }) => notes), ...findings, ...reasons]
+  const lines = 2 * headlines.length + sum(texts, ({ text }) => Math.ceil(text.length / LINE_CHARS))
+  return beside === undefined && diagnosis === undefined && lines <= ANSWER_LINES_MAX
 }
 
 /** Tells whether the course of the run says more than the charts of its answers: it had events or trends, and isn't a sweep. */

@@ -13,11 +13,11 @@ import {
   withoutZeros,
 } from '../../shared/format.ts'
 import type { PlanNow, RunNow } from '../now.ts'
-import type { ReportData } from '../types.ts'
+import { isUnheard, type ReportData } from '../types.ts'
 import { agentsNow } from './agents-now.ts'
 import { runCharts } from './charts/run-charts.ts'
 import { dayAndTime, dayOf, timeOfDay } from './clock.ts'
-import { type Child, h, list, muted, percent, withUnit } from './dom.ts'
+import { type Child, h, list, muted, percent, section, withUnit } from './dom.ts'
 import { eventsPart } from './events.ts'
 import { leadsWithMachines, machinesSection } from './machines.ts'
 import { peersNow } from './peers-now.ts'
@@ -44,6 +44,8 @@ const CONNECTIONS = {
  * agents and the events so far. `report` must have the running stage.
  */
 export function nowSection(now: RunNow | null, report: ReportData | null, connection: Connection): HTMLElement {
+  if (now?.startFailure !== undefined) return failureSection(now.startFailure)
+
   const hasEnded = now?.plan === null && report !== null && report.status !== 'running'
   const title = hasEnded ? ENDS[report.status] : (report?.overview.title ?? (now === null ? 'Now' : `Run ${now.run}`))
   // After the end, the page has all results, so a missing node doesn't matter.
@@ -73,6 +75,15 @@ export function nowSection(now: RunNow | null, report: ReportData | null, connec
     plan && agentsNow(plan),
     report?.status === 'running' && eventsPart(report),
     hasPeers && peersNow(now),
+  )
+}
+
+/** A command ends after such a failure, so the state of the connection would only distract from it. */
+function failureSection(text: string): HTMLElement {
+  return section(
+    'now',
+    "The plan didn't start",
+    h('p', { role: 'alert', id: 'failure' }, h('strong', { class: 'bad' }, text)),
   )
 }
 
@@ -111,7 +122,7 @@ function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origi
   const total = (value: number) => (value < 1e7 ? formatCount(value) : formatShort(value))
   const working = open.agents.filter(({ state }) => state === 'working')
   const isUnknown =
-    working.length > 0 && working.every(({ progress, trouble }) => progress === null || trouble?.kind === 'silent')
+    working.length > 0 && working.every(({ progress, trouble }) => progress === null || isUnheard(trouble))
   const hasBytes = totals.mibPerSecond > 0 || totals.opsPerSecond === 0
 
   // The browser's clock may differ from that of the charts.

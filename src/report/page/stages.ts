@@ -97,7 +97,7 @@ const CPU: AgentDetail = [
   { unit: '%', hint: "CPU use of the agent's whole host" },
 ]
 
-const WAIT = { unit: 'ms', hint: 'Longest time that an agent waited for the others' }
+const WAIT = { unit: 'ms', hint: 'From when the first agent was ready until the release' }
 const SKEW = {
   unit: 'ms',
   hint: 'Time between the first and the last start, ± the uncertainty of the clocks if that is larger',
@@ -114,7 +114,8 @@ const STAGES: readonly Detail<ReportStage>[] = [
       `${counted.length + partial.length} of ${members.length}${partial.length === 0 ? '' : `, ${partial.length} in part`}`,
   ],
   ['Run time', ({ seconds }) => cell(seconds, formatSeconds), { unit: 's' }],
-  ['Barrier wait', ({ barrierWaitMs }) => cell(barrierWaitMs, formatMilliseconds), WAIT],
+  ['Barrier wait', ({ release, waitedMs }) => cell(release === null ? null : waitedMs, formatMilliseconds), WAIT],
+  ['Waited for', ({ waitedFor }) => waitedFor ?? '-'],
   [
     'Start skew',
     ({ startSpreadMs, startSpreadErrorMs }) =>

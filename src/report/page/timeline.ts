@@ -2,6 +2,7 @@
 
 import { KILLED } from '../../shared/deeds.ts'
 import { formatMilliseconds, formatMoment, formatSeconds, plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
 import { skewText } from '../../shared/start-skew.ts'
 import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
 import { pictureButton } from './charts/picture.ts'
@@ -9,7 +10,7 @@ import { hasShortStages, type Scale, timeScale } from './charts/scale.ts'
 import { axisTitle, dayAndTime, describePeriod } from './clock.ts'
 import { type Child, h, percent, section } from './dom.ts'
 import { slowHosts } from './hosts.ts'
-import { cell, detailsTable } from './table.ts'
+import { cell, detailsTable, toned } from './table.ts'
 import { buttons, firstOf, folded } from './view.ts'
 import { zoomOf } from './zoom.ts'
 
@@ -24,7 +25,9 @@ const MARKS: Record<Mark['kind'], readonly [string, string]> = {
 
 const SPANS: Record<Span['kind'], string> = {
   work: 'running',
-  wait: 'waiting at a barrier',
+  wait: 'barrier wait',
+  readying: 'getting ready',
+  delayed: 'planned delay',
   silent: 'no result',
   away: 'away',
   failed: 'failed',
@@ -34,12 +37,14 @@ const SPANS: Record<Span['kind'], string> = {
 
 /** Agents shown at first: those that led, were slow or had trouble, then the others. */
 const LANES_SHOWN = 24
+/** The same if the timeline must fit the first screen. */
+const LANES_ON_FIRST_SCREEN = 9
 /** The widest page, and how much of it the margins and the names of agents take, CSS pixels. */
 const PAGE_WIDTH = 1180
 const BESIDE_TRACK = 220
 /** Lanes of more agents are lower. */
-const DENSE = 12
-/** Start skews are only shown for this many stages. */
+const DENSE = 5
+/** Start skews and the agents that were waited for are only shown for this many stages. */
 const SPREADS_MAX = 30
 /** Width of a letter, CSS pixels. */
 const LETTER = 7.5
@@ -53,7 +58,8 @@ const SCALES = Object.entries({ widened: 'Enlarge short stages', true: 'To scale
 /** Draws the section "Timeline": when each agent ran and waited and who led, with the event log and a table of the times. */
 export function timelineSection(data: ReportData): HTMLElement {
   const [scale, control] = buttons('Scale of the timeline', SCALES, hasShortStages(data) ? 'widened' : 'true')
-  const [names, more] = firstOf('lanes', byInterest(data), LANES_SHOWN, plural(data.agents.length, 'agent'))
+  const most = data.hadMeshTrouble ? LANES_ON_FIRST_SCREEN : LANES_SHOWN
+  const [names, more] = firstOf('lanes', byInterest(data, most), most, plural(data.agents.length, 'agent'))
   const agents = data.agents.filter(({ name }) => names.includes(name))
   const events = () =>
     data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, dayAndTime(data.origin, at)), text))
@@ -63,6 +69,7 @@ export function timelineSection(data: ReportData): HTMLElement {
     'timeline',
     'Timeline',
     h('div', { class: 'controls' }, zoom === null && control),
+    data.agreement && h('p', { id: 'agreement' }, toned(data.agreement)),
     h(
       'div',
       { class: 'pictured' },
@@ -80,9 +87,12 @@ export function timelineSection(data: ReportData): HTMLElement {
   )
 }
 
-function byInterest({ agents, leaders, stages }: ReportData): string[] {
-  const troubled = agents.filter(({ fate, marks }) => fate !== 'took_part' || marks.length > 0)
-  const slowest = slowHosts(stages).slice(0, LANES_SHOWN / 3)
+function byInterest({ agents, leaders, stages }: ReportData, most: number): string[] {
+  const troubled = agents.filter(
+    ({ fate, marks, spans }) =>
+      fate !== 'took_part' || marks.length > 0 || spans.some(({ kind }) => kind === 'delayed'),
+  )
+  const slowest = slowHosts(stages).slice(0, most / 3)
   const ranked = new Set([...slowest, ...[...leaders, ...troubled, ...agents].map(({ name }) => name)])
   return [...ranked].filter((name) => agents.some((agent) => agent.name === name))
 }
@@ -129,6 +139,13 @@ function picture(data: ReportData, scale: Scale): HTMLElement {
       agents.map((agent) => row(agent.name, `lane ${agent.fate}`, laneOf(agent, data, scale))),
     ),
     stages.length <= SPREADS_MAX &&
+      stages.some(({ waitedFor }) => waitedFor !== undefined) &&
+      row(
+        'Waited for',
+        'waited-row',
+        stages.map((stage) => waitedOf(stage, scale)),
+      ),
+    stages.length <= SPREADS_MAX &&
       stages.some(({ startSpreadMs }) => startSpreadMs !== null) &&
       row(
         'Start skew',
@@ -162,7 +179,8 @@ function stageHead(stage: ReportStage, scale: Scale, track: number): HTMLElement
   const room = ((scale.position(stage.to) - scale.position(stage.from)) * track - 10) / LETTER
   const text = [stage.name, String(stage.sequence)].find(({ length }) => length <= room)
   if (text === undefined) return null
-  const title = `Stage ${stage.sequence} (${stage.name}): ${stage.outcome} after ${formatSeconds(stage.to - stage.from)}`
+  const ran = `Stage ${stage.sequence} (${stage.name}): ${stage.outcome} after ${formatSeconds(stage.to - stage.from)}`
+  const title = stage.release === null ? ran : `${ran}\n${stage.release}`
   return h('span', { class: `stage-head ${stage.outcome}`, title, style: between(scale, stage.from, stage.to) }, text)
 }
 
@@ -184,11 +202,15 @@ function laneOf(agent: ReportAgent, data: ReportData, scale: Scale): HTMLElement
     agent.spans.filter(({ from, to }) => scale.has(from, to)),
     scale,
   ).map(({ kind, from, to, text }) =>
-    h('i', {
-      class: `span ${kind}`,
-      title: `${text} (${describePeriod(data.origin, { from, to })})`,
-      style: between(scale, from, to),
-    }),
+    h(
+      'i',
+      {
+        class: `span ${kind}`,
+        title: `${text} (${describePeriod(data.origin, { from, to })})`,
+        style: between(scale, from, to),
+      },
+      kind === 'delayed' && text,
+    ),
   )
   const leads = data.leaders
     .filter(({ name }) => name === agent.name)
@@ -212,12 +234,18 @@ function joined(spans: readonly Span[], scale: Scale): Span[] {
   const kept: Span[] = []
   for (const span of spans) {
     const last = kept.at(-1)
-    const isPlain = (span.kind === 'work' || span.kind === 'wait') && last?.kind === 'work'
+    const isPlain = ['work', 'wait', 'readying'].includes(span.kind) && last?.kind === 'work'
     const isNarrow = last !== undefined && scale.position(span.to) - scale.position(last.from) < SPAN_MIN
     if (isPlain && isNarrow) kept[kept.length - 1] = { ...last, to: span.to, text: 'several stages' }
     else kept.push(span)
   }
   return kept
+}
+
+function waitedOf({ from, to, waitedFor, waitedMs, release }: ReportStage, scale: Scale): HTMLElement | null {
+  if (waitedFor === undefined || !scale.has(from, to)) return null
+  const text = [h('b', {}, waitedFor), ' ', h('span', {}, formatMilliseconds(waitedMs))]
+  return h('span', { class: 'waited', title: release, style: between(scale, from, to) }, text)
 }
 
 function spreadOf(
@@ -255,12 +283,22 @@ function describe({ agents, stages, leaders, seconds: length }: ReportData): str
   ].join('. ')
 }
 
+const WAIT = {
+  unit: 's',
+  hint: 'From being ready until the release. Exact for the first and the last agent, else at most',
+}
+const READYING = { unit: 's', hint: 'Reporting the results, and getting the next load ready' }
+
 function timesTable({ agents, stages }: ReportData): Child {
   const rows = agents.flatMap(({ name: agent, spans }) =>
-    stages.flatMap(({ sequence, name }) => {
+    stages.flatMap(({ sequence, name, release }) => {
       const [work, ...later] = spans.filter((span) => span.sequence === sequence)
-      const wait = later.find(({ kind }) => kind === 'wait')
-      return work === undefined ? [] : { agent, stage: `${sequence} ${name}`, work, wait }
+      const timeOf = (wanted: Span['kind']) =>
+        cell(
+          release === null ? null : sum(later, ({ kind, from, to }) => (kind === wanted ? to - from : 0)),
+          formatSeconds,
+        )
+      return work === undefined ? [] : { agent, stage: `${sequence} ${name}`, work, timeOf }
     }),
   )
   return detailsTable('Run and wait times by agent', rows, [
@@ -268,7 +306,8 @@ function timesTable({ agents, stages }: ReportData): Child {
     ['Stage', ({ stage }) => stage],
     ['Started', ({ work }) => cell(work.from, formatMoment), { unit: 's' }],
     ['Run time', ({ work }) => cell(work.to - work.from, formatSeconds), { unit: 's' }],
-    ['Barrier wait', ({ wait }) => cell(wait === undefined ? 0 : wait.to - wait.from, formatSeconds), { unit: 's' }],
+    ['Barrier wait', ({ timeOf }) => timeOf('wait'), WAIT],
+    ['Getting ready', ({ timeOf }) => timeOf('readying'), READYING],
     ['Result', ({ work }) => (work.kind === 'work' ? 'complete' : SPANS[work.kind])],
   ])
 }

@@ -5,14 +5,19 @@ import { KILLED } from '../../shared/deeds.ts'
 import { compareNames } from '../../shared/names.ts'
 import { describeTakeover } from '../events.ts'
 import type { Fate, Mark, ReportAgent, Span } from '../types.ts'
+import { lostAtLastBarrier } from './mesh-changes.ts'
 import type { Moments } from './moments.ts'
+import { spansAfterWork } from './releases.ts'
 
 /** Returns each agent of a run with its row of the timeline, its host, and how the plan ended for it, sorted by name. */
 export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] {
   const { summary } = folder
   const machines = new Map(summary.machines.map(({ name, ...machine }) => [name, machine]))
+  const lostLate = lostAtLastBarrier(summary, folder.observed)
   return [...summary.agents].sort(compareNames).map((name) => {
-    const ending = endingOf(name, folder, moments)
+    const ending = lostLate.has(name) ? lateEnding(name, moments) : endingOf(name, folder, moments)
+    const { spans, marks } = laneOf(name, folder, moments, ending)
+    if (lostLate.has(name)) marks.push({ kind: 'lost', at: ending.at ?? 0, text: ending.text })
     return {
       name,
       fate: ending.fate,
@@ -21,7 +26,8 @@ export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] 
         .filter(({ counted, partial }) => counted.includes(name) || partial.includes(name))
         .map(({ sequence }) => sequence),
       machine: machines.get(name) ?? null,
-      ...laneOf(name, folder, moments, ending),
+      spans,
+      marks,
     }
   })
 }
@@ -42,6 +48,11 @@ const WORDS = {
   straggler: 'excluded because it was too slow',
   unreachable: 'not reachable',
 } as const
+
+function lateEnding(name: string, { observed }: Moments): Ending {
+  const at = observed.findLast((one) => one.event === 'peer.left' && one.name === name)?.at ?? null
+  return { fate: 'lost', text: 'lost at the end of the plan, after reporting all its work', at }
+}
 
 function endingOf(name: string, { summary, decisions }: ResultFolder, moments: Moments): Ending {
   const admittedIn = decisions.findLast(({ returned }) => returned?.includes(name))?.sequence ?? -1
@@ -208,12 +219,8 @@ function worked(
   }
   const failed = report?.status === 'failed'
   const text = `${stage.name}: ${failed ? `failed, ${report.reason}` : 'done'}`
-  const spans: Span[] = [{ kind: failed ? 'failed' : 'work', sequence, ...work, text }]
+  const span: Span = { kind: failed ? 'failed' : 'work', sequence, ...work, text }
   const hasEnded = ending.fate === 'lost' || ending.fate === 'killed'
   const goneAt = hasEnded && stage.excluded.some((one) => one.name === name) ? ending.at : null
-  const until = goneAt ?? moments.workOf(sequence + 1, name)?.from ?? moments.endOf(sequence)
-  if (until > work.to) {
-    spans.push({ kind: 'wait', sequence, from: work.to, to: until, text: `waiting for the others after ${stage.name}` })
-  }
-  return spans
+  return [span, ...spansAfterWork(name, stage, moments, work.to, goneAt)]
 }

@@ -2,11 +2,10 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
-import { plural } from '../../shared/format.ts'
 import type { LeaderPeriod, ReportData, ReportEvent, ReportStage } from '../types.ts'
 
 /**
- * Returns the event log of a run in order of time: its start, the end of each stage, what happened to agents, and changes of the leader.
+ * Returns the event log of a run in order of time: its start, the decision of each barrier, what happened to agents, and changes of the leader.
  */
 export function eventsOf(
   summary: RunSummary,
@@ -20,7 +19,8 @@ export function eventsOf(
   }
   return [
     start,
-    ...stages.map(endOfStage),
+    ...stages.flatMap(decisionOf),
+    ...agents.flatMap(delaysOf),
     ...agents.flatMap(({ name, marks }) =>
       marks.map(
         (mark): ReportEvent => ({
@@ -34,14 +34,18 @@ export function eventsOf(
   ].sort((a, b) => a.at - b.at)
 }
 
-function endOfStage(stage: ReportStage): ReportEvent {
-  const { sequence, name, leader, outcome, to: at, unilateral } = stage
-  const what = `Stage ${sequence} (${name})`
-  if (outcome === 'aborted')
-    return { at, weight: 'bad', text: `${leader} aborted the plan during stage ${sequence} (${name})` }
-  if (unilateral) return { at, weight: 'warning', text: `${what} finished on ${leader} alone, without a quorum` }
-  const weight = outcome === 'complete' ? 'plain' : 'warning'
-  return { at, weight, text: `${what} finished on ${whoOf(stage)}` }
+function decisionOf({ sequence, name, leader, outcome, to: at, unilateral, release }: ReportStage): ReportEvent[] {
+  if (release !== null)
+    return [{ at, weight: outcome === 'complete' && !unilateral ? 'plain' : 'warning', text: release }]
+  // A stage without a leader has no decision.
+  return leader === ''
+    ? []
+    : [{ at, weight: 'bad', text: `${leader} aborted the plan during stage ${sequence} (${name})` }]
+}
+
+function delaysOf({ name, spans }: ReportData['agents'][number]): ReportEvent[] {
+  const delays = spans.filter(({ kind }) => kind === 'delayed')
+  return delays.map(({ from, text }) => ({ at: from, weight: 'plain', text: `${name}: ${text}` }))
 }
 
 function endsWithKill(
@@ -65,9 +69,4 @@ function changeOf(period: LeaderPeriod, index: number, wasKilled: boolean): Repo
     events.push({ at: to, weight: 'warning', text: `Lost the leader, ${name}: ${lostReason}` })
   }
   return events
-}
-
-function whoOf({ counted, members }: ReportStage): string {
-  const all = plural(members.length, 'agent')
-  return counted.length === members.length ? all : `${counted.length} of ${all}`
 }

@@ -1,9 +1,12 @@
-/** Compares the copies of decisions.jsonl that several processes have written. */
+/** Compares the copies of decisions.jsonl that several processes have written, and keeps the outcome in the result folder. */
 
 import path from 'node:path'
-import type { Outline } from '../../criteria/mod.ts'
+import { z } from 'zod'
+import { type Outline, outlineSchema } from '../../criteria/mod.ts'
+import { jsonIn } from '../../shared/json-in.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
-import { linesIn } from './files/reading.ts'
+import { writeWhole } from './files/atomic-files.ts'
+import { linesIn, readText } from './files/reading.ts'
 import { checkJson } from './reader.ts'
 
 export type Disagreement = NonNullable<Outline['disagreement']>
@@ -22,6 +25,37 @@ export interface ComparedLogs {
   readonly unread: readonly string[]
   /** The earliest decision on which two logs differ; null if there is none. */
   readonly disagreement: Disagreement | null
+}
+
+export interface LogComparison {
+  readonly decisions: ComparedLogs
+  /** The owners of the logs are result folders, which don't say whose they are. */
+  readonly isOfFolders?: true | undefined
+}
+
+/** The owner of a command's own decisions.jsonl. No agent can have this name. */
+export const OF_COMMAND = 'this command'
+
+const COMPARISON_FILE = 'compared.json'
+
+const comparisonSchema = z.object({
+  decisions: z.object({
+    read: z.array(z.object({ owner: z.string(), decisions: z.number() })),
+    unread: z.array(z.string()),
+    disagreement: outlineSchema.shape.disagreement.unwrap().nullable(),
+  }),
+  isOfFolders: z.literal(true).optional(),
+})
+
+/** Stores a comparison in a result folder, for its page. Throws ResultsError. */
+export async function writeLogComparison(dir: string, { decisions, isOfFolders }: LogComparison): Promise<void> {
+  await writeWhole(path.join(dir, COMPARISON_FILE), `${JSON.stringify({ decisions, isOfFolders })}\n`)
+}
+
+/** Reads the comparison that a result folder has stored. Undefined if there is none, or it is damaged: the results don't depend on it. */
+export async function readLogComparison(dir: string): Promise<LogComparison | undefined> {
+  const text = await readText(path.join(dir, COMPARISON_FILE), '').catch(() => '')
+  return comparisonSchema.safeParse(jsonIn(text)).data
 }
 
 /**

@@ -16,7 +16,7 @@ interface Host {
 }
 
 /** The troubles of the third of three hosts. The others do 100 operations a second, of 2 ms each. */
-function troubles(third: Host, work: Partial<StageView> = {}, others: Host = {}): string[] {
+function troubles(third: Host, work: Partial<StageView> = {}, others: Host = {}, newsSince = 0): string[] {
   const samples = new StageSamples(3)
   const agents = [others, others, third].map(({ rate = 100, meanMs = 2, errorsAt = Infinity, view }, at): AgentView => {
     const name = `h${at + 1}`
@@ -37,6 +37,7 @@ function troubles(third: Host, work: Partial<StageView> = {}, others: Host = {})
     samples,
     NOW,
     new Set(),
+    { name: 'h1', newsSince },
   )
   return [...byName].map(([name, { text }]) => `${name}: ${text.replace(/\s/g, ' ')}`)
 }
@@ -59,4 +60,24 @@ it('a host with other work, or with a few large operations, is not called slow',
   expect(troubles({ rate: 40, meanMs: 9 }, { otherWork: [['h3']] })).toEqual([])
   expect(troubles({ rate: 40, meanMs: 9 }, { isUneven: true })).toEqual([])
   expect(troubles({ rate: 0.2 }, {}, { rate: 0.5 })).toEqual([])
+})
+
+const STALE = { view: { heardAt: NOW - 6000 } }
+
+it('if the followed agent is silent, the others are unknown', () => {
+  expect(troubles(STALE, {}, STALE, Number.POSITIVE_INFINITY)).toEqual([
+    'h1: silent for 6 s',
+    'h2: no news through h1',
+    'h3: no news through h1',
+  ])
+})
+
+it('right after a gap in the news, no agent is silent', () => {
+  expect(troubles(STALE, {}, {}, NOW - 500)).toEqual(['h3: no news through h1'])
+  expect(troubles(STALE, {}, {}, NOW - 5000)).toEqual(['h3: silent for 6 s'])
+})
+
+it("a followed agent that hears nobody doesn't make the others silent", () => {
+  const cutOff = { view: { silentMs: 6000 } }
+  expect(troubles(cutOff, {}, cutOff).slice(1)).toEqual(['h2: no news through h1', 'h3: no news through h1'])
 })

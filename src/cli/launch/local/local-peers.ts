@@ -160,6 +160,11 @@ export class LocalPeers {
     return [...this.#processes].filter(([, child]) => child.exitCode === 0).map(([name]) => name)
   }
 
+  /** The peers whose latest process was ended by a signal. */
+  get killed(): string[] {
+    return [...this.#processes].filter(([, child]) => child.signalCode !== null).map(([name]) => name)
+  }
+
   /** The message of a warning that any peer has logged; null if none has. */
   async warningOf(code: string): Promise<string | null> {
     for (const { name } of this.#peers) {

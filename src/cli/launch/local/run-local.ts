@@ -26,6 +26,7 @@ import { removeHere } from '../../session/own-folders.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { type Aftermath, newAftermath } from '../../session/session-end.ts'
 import { checkCommandsHaveAgents } from '../../session/unrun-commands.ts'
+import { wantsDecisionLogs } from '../../session/with-kill-logs.ts'
 import { showSpinner } from '../../terminal/mod.ts'
 import { tellDevices, tellImpliedClouds, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
 import { canRedraw, say } from '../../terminal/say.ts'
@@ -146,7 +147,7 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
         failure,
         session: { children: { areAll: task === undefined, isAnyAlive: () => !peers.haveEnded } },
         join: (stop) => join(run, peers, secret, stop),
-        conclude: async (end) => end,
+        conclude: async (end) => ({ ...end, killedHere: peers.killed }),
       }
     },
     async fetchLogs({ results }) {
@@ -192,7 +193,7 @@ async function leave(peers: LocalPeers, names: readonly string[], leaving: Leavi
   const untraced = await peers.warningOf('TRACES_NOT_EXPORTED').catch(() => null)
   if (untraced !== null) say(untraced)
   const kept = await leavePeers(
-    names.map((name) => toLeave(peers, name)),
+    names.map((name) => toLeave(peers, name, leaving.end)),
     // Copying on this machine is quick.
     { ...leaving, quit: null },
   )
@@ -235,14 +236,14 @@ export async function removeOwnFolders(
 }
 
 /** The peers stop together, and share one folder. */
-function toLeave(peers: LocalPeers, name: string): PeerToLeave {
+function toLeave(peers: LocalPeers, name: string, end: SessionEnd | null): PeerToLeave {
   return {
     target: name,
     agent: name,
     stop: async () => true,
     hasResults: async () => ((await peers.resultsOf(name)).length > 0 ? 'yes' : 'no'),
     fetch: (dir) =>
-      copyOwnFiles(peers, name, dir).catch((error: unknown) => {
+      copyOwnFiles(peers, name, dir, end).catch((error: unknown) => {
         throw new Error(`Could not copy the logs of ${name}: ${describeFailure(error).message}`)
       }),
     resultFolders: () => peers.resultsOf(name),
@@ -255,7 +256,7 @@ function toLeave(peers: LocalPeers, name: string): PeerToLeave {
  * may not have arrived, so that the peers' temporary folder must stay.
  */
 export async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
-  const all = names.map((name) => toLeave(peers, name))
+  const all = names.map((name) => toLeave(peers, name, end))
   return (await leavePeers(all, { started: 'unknown', end, quit: null, aftermath: newAftermath() })).length === 0
 }
 
@@ -276,9 +277,10 @@ async function copyKillLogs(peers: LocalPeers, name: string, dir: string): Promi
   }
 }
 
-async function copyOwnFiles(peers: LocalPeers, name: string, dir: string): Promise<void> {
+async function copyOwnFiles(peers: LocalPeers, name: string, dir: string, end: SessionEnd | null): Promise<void> {
   const folder = path.join(dir, agentFolder(name))
-  await copyEventLogs(peers, name, folder)
+  if (wantsDecisionLogs(end)) await copyKillLogs(peers, name, dir)
+  else await copyEventLogs(peers, name, folder)
   for (const results of await peers.resultsOf(name)) {
     const own = path.join(results, agentFolder(name))
     // A peer that was lost early has none.

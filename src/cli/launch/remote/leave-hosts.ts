@@ -7,6 +7,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
 import { leftFolder } from '../../session/left-files.ts'
 import { removalCommand } from '../../session/own-folders.ts'
+import { wantsDecisionLogs } from '../../session/with-kill-logs.ts'
 import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import { nameHosts } from './host-list.ts'
@@ -146,12 +147,8 @@ async function twice(step: () => Promise<void>): Promise<void> {
   await step().catch(step)
 }
 
-/** The decision logs of all hosts may be large, so only a run with planned faults fetches them, to compare them. */
 async function fetchOwnFiles(at: PeerFolder, dir: string, { end }: Leaving): Promise<void> {
-  const decisions =
-    (end?.summary?.kills ?? end?.summary?.delays) === undefined
-      ? []
-      : ['results/*/former-*/decisions.jsonl', 'results/*/decisions.jsonl']
+  const decisions = wantsDecisionLogs(end) ? ['results/*/former-*/decisions.jsonl', 'results/*/decisions.jsonl'] : []
   const [placeOfOwn, nextPlace] = [placeIn(dir, at), placesOfDecisions(dir, at.name)]
   await fetchFiles(at, [...ownFilesOf(at), ...decisions], (file) =>
     file.endsWith('/decisions.jsonl') ? nextPlace() : placeOfOwn(file),
