@@ -30,6 +30,8 @@ export interface Release extends Barrier {
   /** Those of `members` that weren't ready, which only `best_effort` allows. */
   readonly late?: readonly string[] | undefined
   readonly excluded: readonly { readonly name: string; readonly reason: string }[]
+  /** Those of `excluded` that the user has asked to kill. A decision doesn't say that, but a command and the results know it. */
+  readonly killed?: readonly string[] | undefined
   /** The agent that came last, and how long after the first one the barrier was released. */
   readonly last?: { readonly name: string; readonly afterMs: number } | undefined
 }
@@ -56,11 +58,12 @@ export function describeOpenBarrier(barrier: OpenBarrier): string {
 
 /** Returns a line such as "barrier 2 (prepare) released by d in term 1: all 5 ready (majority), after waiting 3.0 s for b". */
 export function describeRelease(release: Release): string {
-  const { sequence, stage, policy, leader, term, unilateral, members, late = [], last } = release
+  const { sequence, stage, policy, leader, term, unilateral, members, late = [], killed = [], last } = release
   // An agent that has come back is excluded as its former process, and a member as its new one.
   const excluded = release.excluded.filter(({ name }) => !members.includes(name))
+  const why = (name: string, reason: string): string => (killed.includes(name) ? 'killed' : (REASONS[reason] ?? reason))
   const missing = [
-    ...new Map(excluded.map(({ name, reason }) => [name, `${name} (${REASONS[reason] ?? reason})`])).values(),
+    ...new Map(excluded.map(({ name, reason }) => [name, `${name} (${why(name, reason)})`])).values(),
     ...late.map((name) => `${name} (late)`),
   ]
 

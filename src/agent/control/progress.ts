@@ -183,7 +183,10 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
     leader: decision.leader,
     release:
       decision.kind === 'release'
-        ? releaseOf(decision, view.stages[decision.sequence - 1]?.name ?? '', unilateral)
+        ? {
+            ...releaseOf(decision, view.stages[decision.sequence - 1]?.name ?? '', unilateral),
+            killed: agents.flatMap(({ name, isKilled }) => (isKilled ? name : [])),
+          }
         : undefined,
     skipped: decision.kind === 'release' ? (skippedIn(decision.reports[0]?.payload ?? '') ?? '') : '',
     leaderless: null,

@@ -37,7 +37,7 @@ const SPANS: Record<Span['kind'], string> = {
 
 /** Agents shown at first: those that led, were slow or had trouble, then the others. */
 const LANES_SHOWN = 24
-/** The same if the timeline must fit the first screen. */
+/** On the first screen, agents that don't stand out only fill the timeline up to this number. */
 const LANES_ON_FIRST_SCREEN = 9
 /** The widest page, and how much of it the margins and the names of agents take, CSS pixels. */
 const PAGE_WIDTH = 1180
@@ -58,8 +58,13 @@ const SCALES = Object.entries({ widened: 'Enlarge short stages', true: 'To scale
 /** Draws the section "Timeline": when each agent ran and waited and who led, with the event log and a table of the times. */
 export function timelineSection(data: ReportData): HTMLElement {
   const [scale, control] = buttons('Scale of the timeline', SCALES, hasShortStages(data) ? 'widened' : 'true')
-  const most = data.hadMeshTrouble ? LANES_ON_FIRST_SCREEN : LANES_SHOWN
-  const [names, more] = firstOf('lanes', byInterest(data, most), most, plural(data.agents.length, 'agent'))
+  const notable = notableAgents(data)
+  const ranked = [...new Set([...notable, ...data.agents.map(({ name }) => name)])]
+  const most = Math.min(
+    LANES_SHOWN,
+    data.hadMeshTrouble ? Math.max(LANES_ON_FIRST_SCREEN, notable.length) : LANES_SHOWN,
+  )
+  const [names, more] = firstOf('lanes', ranked, most, plural(data.agents.length, 'agent'))
   const agents = data.agents.filter(({ name }) => names.includes(name))
   const events = () =>
     data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, dayAndTime(data.origin, at)), text))
@@ -87,13 +92,14 @@ export function timelineSection(data: ReportData): HTMLElement {
   )
 }
 
-function byInterest({ agents, leaders, stages }: ReportData, most: number): string[] {
+/** Returns the agents that were slow, led or had trouble, in this order. */
+function notableAgents({ agents, leaders, stages }: ReportData): string[] {
   const troubled = agents.filter(
     ({ fate, marks, spans }) =>
       fate !== 'took_part' || marks.length > 0 || spans.some(({ kind }) => kind === 'delayed'),
   )
-  const slowest = slowHosts(stages).slice(0, most / 3)
-  const ranked = new Set([...slowest, ...[...leaders, ...troubled, ...agents].map(({ name }) => name)])
+  const slowest = slowHosts(stages).slice(0, LANES_SHOWN / 3)
+  const ranked = new Set([...slowest, ...[...leaders, ...troubled].map(({ name }) => name)])
   return [...ranked].filter((name) => agents.some((agent) => agent.name === name))
 }
 

@@ -42,10 +42,12 @@ function update(old: Element, fresh: Element): void {
   let next = 0
   for (const [at, node] of wanted.entries()) {
     const same = positionOfId(node, had, next)
-    while (next < same) had[next++]?.remove()
+    // A section that has moved up is made anew, so that those that it has passed keep their state.
+    const hasMovedUp = had.slice(next, Math.max(next, same)).some((one) => positionOfId(one, wanted, at) > at)
+    while (!hasMovedUp && next < same) had[next++]?.remove()
 
     const twin = had[next]
-    if (twin === undefined || positionOfId(twin, wanted, at) > at) {
+    if (hasMovedUp || twin === undefined || positionOfId(twin, wanted, at) > at) {
       old.insertBefore(node, twin ?? null)
       continue
     }

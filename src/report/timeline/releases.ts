@@ -21,7 +21,7 @@ export function releaseIn(stage: StageSummary, moments: Moments): Release | null
     (heldMsOf(agent, stage) > 0 && heldUntil(agent, stage, moments) > moments.endOf(sequence))
 
   return {
-    ...{ sequence, stage: name, policy, leader, term, unilateral, members, excluded },
+    ...{ sequence, stage: name, policy, leader, term, unilateral, members, excluded, killed: stage.killed },
     // The other policies exclude an agent that isn't ready.
     late: policy === 'best_effort' ? members.filter((one) => !returned.includes(one) && isLate(one)) : [],
     ...(waitedFor !== undefined && { last: { name: waitedFor, afterMs: waitedMs } }),
