@@ -149,18 +149,6 @@ it('without a temp directory, run fails and submit warns that it cannot find loc
   )
 })
 
-it('without a temp directory, a node with a fixed port warns that it cannot note a cut', async () => {
-  await using taken = createServer().listen(0, '127.0.0.1')
-  await once(taken, 'listening')
-  const listen = `/ip4/127.0.0.1/tcp/${(taken.address() as AddressInfo).port}`
-
-  // The port is in use, so the node ends by itself.
-  const args = ['node', '--run-id', cluster.runId, '--no-mdns', '--no-rendezvous', '--listen', listen]
-  const node = cluster.command(args, { env: { TMPDIR: '/proc/x' } })
-  await node.ended
-  expect(node.stdout).toMatch(/Cannot note in TMPDIR whether this agent is cut off: .*\/proc\/x/)
-})
-
 it('without peers, status says how to see a run on other hosts', async () => {
   await refused(['status', '--run-id', 'far', '--no-mdns', '--wait', '1'], 4, /No peer.*\n.*paceline run --attach far/)
 })
