@@ -69,7 +69,7 @@ export function expectTrueEnd(
   ).toEqual([3, 3, isLost ? 2 : 3])
   const release = `barrier 2 \\(second\\) released by ${second?.leader} in term \\d+: `
   const answer = isLost
-    ? `2 of 3 ready \\(${policy}\\),.* without ${victim} \\(lost\\)`
+    ? `2 of 3 ready \\(${policy}\\),.* without ${victim} \\(${kind === 'kill' ? 'killed' : 'lost'}\\)`
     : `all 3 ready \\(${policy}\\), after waiting [\\d.]+ s for ${victim}`
   expect(said).toMatch(new RegExp(release + answer))
 
