@@ -38,7 +38,7 @@ const ALLOWED: readonly (readonly [file: string, code: string])[] = [
   // Placeholders of templates, a code, and a path.
   ['criteria/causes/cause.ts', '{agents}'],
   ['report/warnings.ts', 'const isShown'],
-  ['results/diagnosis/bottlenecks.ts', "reason.endsWith('Fails')"],
+  ['results/diagnosis/bottlenecks.ts', "reason.endsWith('_FAILED')"],
   ['plan/keys/full-paths.ts', 'path.text'],
   // Escaping, layout and punctuation.
   ['report/document.ts', '&amp;'],

@@ -18,7 +18,7 @@ describe('suites', () => {
   })
 
   it('exist wherever a comment or a page names them', () => {
-    const suites = allSuites()
+    const suites = [...allSuites(), ...globSync('examples/*.test.ts', { cwd: root })]
     const exists = (name: string) => suites.some((file) => `/${file}`.endsWith(`/${name}`))
     const texts = globSync('{*.md,{src,test,bench,docs,scripts,.ci}/**/*.{md,ts}}', { cwd: root })
     const missing = texts

@@ -1,9 +1,8 @@
 /** Mistakes of users lead to a clear message, the right exit code and no stack trace, and lose no results. */
 
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
-import { type AddressInfo, createServer } from 'node:net'
+import { createServer } from 'node:net'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createMesh } from '../../src/mesh/mod.ts'

@@ -7,7 +7,7 @@ it('a command waits for a named peer that is only busy, but not for one that is 
   await using cluster = await Cluster.create()
   const node = cluster.start('a', { args: ['--no-rendezvous', '--listen', '/ip4/127.0.0.1/tcp/0'] })
   await cluster.until('a listens', () => cluster.of('node.listening').length > 0)
-  const [address = ''] = cluster.events.flatMap((one) => (one.event === 'node.listening' ? one.addrs : []))
+  const address = String(cluster.of('node.listening').flatMap(({ addrs }) => addrs)[0])
   const status = () =>
     cluster.command(['status', '--run-id', cluster.runId, '--no-mdns', '--peer', address, '--wait', '2'])
 

@@ -3,9 +3,8 @@
  * with 1,000 links can't afford. It also stays on the first connection, even when that one has broken.
  */
 
-import type { Connection, PeerId } from '@libp2p/interface'
+import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { hasMembers } from '../members.ts'
-import type { Node } from '../transport/libp2p-node.ts'
 
 /** Private members of gossipsub that we use. */
 interface Streams {
@@ -23,8 +22,11 @@ export interface GossipLinks {
  * Returns the functions that start and stop gossip with one peer. `connectionTo` returns undefined unless the peer is a neighbour.
  * Throws if a version of gossipsub lacks the private members that this needs.
  */
-export function gossipLinks(node: Node, connectionTo: (peer: string) => Connection | undefined): GossipLinks {
-  const pubsub: object = node.services.pubsub
+export function gossipLinks(
+  node: Libp2p<{ pubsub: object }>,
+  connectionTo: (peer: string) => Connection | undefined,
+): GossipLinks {
+  const { pubsub } = node.services
   const members = { onPeerConnected: 'function', onPeerDisconnected: 'function' }
   if (!hasMembers<Streams>(pubsub, members)) throw new Error("This version of gossipsub can't be told its peers")
 

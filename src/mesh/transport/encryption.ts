@@ -14,7 +14,7 @@ import { hasMembers } from '../members.ts'
 import { type Components, keyedNoise } from './keyed-noise.ts'
 
 /** Bytes in one piece, or in several that are used as one. */
-type Parts = Uint8Array | Uint8ArrayList
+type Parts = ReturnType<ICryptoInterface['chaCha20Poly1305Encrypt']>
 
 const ALGORITHM = 'chacha20-poly1305'
 const TAG_BYTES = 16
@@ -90,14 +90,15 @@ function prepared(key: Uint8Array): KeyObject {
 }
 
 /** Encrypts the parts without joining them. A leader does this for each member, and the copies would cause full garbage collections. */
-function seal(data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array): Uint8ArrayList {
+function seal(data: Parts, nonce: Uint8Array, extra: Uint8Array, key: Uint8Array): Parts {
   const cipher = createCipheriv(ALGORITHM, prepared(key), nonce, { authTagLength: TAG_BYTES })
   if (extra.length > 0) cipher.setAAD(extra, { plaintextLength: data.byteLength })
   const sealed = new Uint8ArrayList()
   for (const part of data instanceof Uint8Array ? [data] : data) sealed.append(cipher.update(part))
   cipher.final()
   sealed.append(cipher.getAuthTag())
-  return sealed
+  // Noise has the types of an older version of this list. The versions recognise each other.
+  return sealed as unknown as Parts
 }
 
 /** Throws if the tag is wrong. */

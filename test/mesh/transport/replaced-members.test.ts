@@ -153,7 +153,7 @@ it.each(['opener', 'other side'])('small messages of the %s of a stream get no w
         from?.send(new Uint8Array(1000))
         await vi.waitUntil(() => bytes === sent * 1000, { timeout: 20_000, interval: 1 })
       }
-      expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThan(MESSAGES * 1.5)
+      expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBeLessThan(MESSAGES * 1.5)
     } finally {
       for (const write of writes) write.mockRestore()
     }

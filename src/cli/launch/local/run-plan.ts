@@ -164,7 +164,7 @@ function checkFit(command: Options<'run'>, plan: Plan): void {
     checkFaults(command, withAgents(plan, names), names)
   } catch (error) {
     if (!(error instanceof PacelineError && error.code === 'USAGE')) throw error
-    throw new RunError('BAD_OPTION', error.message.replace(/^--/, ''), 2)
+    throw new RunError('BAD_OPTION', error.message, 2)
   }
 }
 
