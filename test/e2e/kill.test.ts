@@ -72,7 +72,7 @@ it('kills an agent at every barrier, also one that has come back, and prints the
   const { stdout, stderr } = await run(cluster, 'majority, rejoin: 2m', kills)
 
   const listed = [
-    ...stdout.matchAll(/(agent-\d) at the barrier of stage (\d) .* came back in stage \2\. The barrier took \d/g),
+    ...stdout.matchAll(/(agent-\d) at the barrier of stage (\d) .* came back in stage \2\. The run went on \d/g),
   ]
   const [drawn, ...named] = listed.map(([, agent]) => agent)
   expect(named, stdout + stderr).toEqual(['agent-2', 'agent-2'])

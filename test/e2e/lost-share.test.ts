@@ -44,6 +44,16 @@ it('makes a half-written file whole', async () => {
   expect(stages[1]?.verified).toEqual({ reads: 30, bytes: 30 * SIZE })
 }, 120_000)
 
+it('keeps the wait for a slow agent, although all are ready a second time', async () => {
+  await using cluster = await Cluster.of(['a', 'b', 'c'], { args: ['--slow', 'b@prepare=4s', '--kill', 'c@prepare'] })
+  const submitter = await submit(cluster, [{ type: 'prepare', ensure_objects: OBJECTS }])
+  await submitter.ended
+
+  const [stage] = ((await cluster.summary()) as unknown as RunSummary).stages
+  expect(stage).toMatchObject({ madeUp: ['c'], waitedFor: 'b' })
+  expect(stage?.waitedMs).toBeGreaterThan(2000)
+}, 120_000)
+
 it('deletes the objects of its integrity stage, and its lock files, in the last stage', async () => {
   await using cluster = await Cluster.of(['a', 'b', 'c'])
   await cluster.until('one leads', () => cluster.of('leader.elected').length >= 3)

@@ -2,6 +2,7 @@
 
 import { heartbeatSpec } from '../membership.ts'
 import type { ReleaseDecision } from '../protocol/decisions.ts'
+import { changesAt } from '../protocol/slots.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { firstReady, type Standing } from './policy.ts'
@@ -9,13 +10,22 @@ import { firstReady, type Standing } from './policy.ts'
 /** Members that start together still end this far apart. */
 const USUAL_MS = 100
 
-/** Leader: returns the part of a release that says how long the first member has waited, and for which member. */
-export function waitNote(
-  { state, now }: Step,
-  plan: PlanState,
-  lead: LeaderState,
-  standings: readonly Standing[],
-): Pick<ReleaseDecision, 'waitedMs' | 'waitedFor'> {
+type Wait = Pick<ReleaseDecision, 'waitedMs' | 'waitedFor'>
+
+/**
+ * Leader: returns the part of a release that says how long the first member has waited, and for which member. After a make-up, the members
+ * are ready a second time, so the waits before and after it add up.
+ */
+export function waitNote(step: Step, plan: PlanState, lead: LeaderState, standings: readonly Standing[]): Wait {
+  const latest = latestWait(step, plan, lead, standings)
+  const earlier = changesAt(plan.log, plan.openSequence).findLast(({ makeUp }) => makeUp !== undefined)
+  if (earlier === undefined) return latest
+
+  const { waitedFor } = earlier.waitedMs > latest.waitedMs ? earlier : latest
+  return { waitedMs: earlier.waitedMs + latest.waitedMs, ...(waitedFor !== undefined && { waitedFor }) }
+}
+
+function latestWait({ state, now }: Step, plan: PlanState, lead: LeaderState, standings: readonly Standing[]): Wait {
   const waitedMs = Math.max(0, now - (firstReady(standings) ?? now))
   if (waitedMs < USUAL_MS) return { waitedMs }
 

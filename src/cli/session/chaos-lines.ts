@@ -213,7 +213,7 @@ function describeBarrier({ sequence, barrierMs }: Killed, summary: RunSummary | 
   const stage = summary?.stages.find((one) => one.sequence === sequence && one.leader !== '' && !one.unilateral)
   const isAborted = stage?.outcome === 'aborted'
   if (barrierMs !== null)
-    return `The barrier took ${formatMilliseconds(barrierMs)}${isAborted ? ' to abort the run' : ''}.`
+    return `The run ${isAborted ? 'aborted' : 'went on'} ${formatMilliseconds(barrierMs)} after the kill.`
   if (stage === undefined) return 'No decision at that barrier is known.'
 
   // Without the time of the kill, the wait of the first agent is the nearest figure.

@@ -218,7 +218,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_OUTAGE_UNSURE: {
     ...open(
-      'the failed operations of {iteration} may be one long outage. If they belong to separate faults, give each its own command',
+      'the failed operations of {iteration} may be one long outage. Only a limit above the whole range can be met. If you caused several faults, give each its own command',
     ),
     when: 'some operations of {iteration} failed while others succeeded, and the limit lies between the [bounds of the pause](../guide/failover.md#the-longest-pause)',
   },

@@ -83,7 +83,7 @@ it('calls a change noise if the rates vary as much', async () => {
     '10%',
   )
   expect(text).toMatch(
-    /^These may be worse .*, because equal runs vary as much:\n {3}read, get: IOPS -\d+ to \+\d+ %$/m,
+    /^These may be worse .*, because the figures vary as much:\n {3}read, get: IOPS -\d+ to \+\d+ %$/m,
   )
   expect(code).toBe(0)
 })

@@ -140,7 +140,7 @@ function judgedLists({ limit, changes, unjudged = [] }: Judgement): ShownCompari
     disturbed: "Couldn't measure, because the client was disturbed. Repeat these runs on an idle client:",
     unsteady: "Couldn't measure, because a rate has halved but varies too much to be sure. Repeat the runs:",
     few_operations: "Couldn't measure, because a percentile looks worse but has too few operations. Run longer:",
-    noise: `These may be worse by more than ${share}, but pass, because equal runs vary as much:`,
+    noise: `These may be worse by more than ${share}, but pass, because the figures vary as much:`,
     unknown: `These may be worse by more than ${share}, but pass, because the runs are too short to tell:`,
   }
   const lists = Map.groupBy(changes, ({ verdict, mayBeOfFormat }) =>
