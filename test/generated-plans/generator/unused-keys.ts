@@ -9,7 +9,11 @@ export interface UnusedKeys {
 export const UNUSED_KEYS: readonly UnusedKeys[] = [
   {
     reason: 'They name, record or judge results, and change no request.',
-    keys: { plan: 'name source perf_log op_log op_log_path', stage: 'requirement completion sweep', execute: 'expect' },
+    keys: {
+      plan: 'name made_by source perf_log op_log op_log_path',
+      stage: 'requirement completion sweep',
+      execute: 'expect',
+    },
   },
   {
     reason: 'They change how a request is sent, but not its object.',
