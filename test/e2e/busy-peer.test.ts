@@ -13,7 +13,7 @@ it('a command waits for a named peer that is only busy, but not for one that is 
 
   node.kill('SIGSTOP')
   const patient = status()
-  await patient.says("hasn't answered yet")
+  await patient.says('may only be busy')
   node.kill('SIGCONT')
   expect((await patient.ended).code).toBe(0)
 

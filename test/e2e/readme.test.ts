@@ -61,9 +61,9 @@ it("the README's three nodes finish their plan without the one that is killed", 
   const program = await typeInto(cluster, checkout, readmeDemoLines)
 
   expect(program.stdout).toContain('The decision logs in this result folder and the 3 beside it agree')
-  expect(program.stdout).toMatch(/barrier 4 \(mixed\) released by [ac] .* without b \(killed\)/)
-  // The announcement before the start has three paths, which take more lines in a deep folder. A busy machine has more barriers that wait.
-  const screen = screenOf(program.stdout).filter((line) => !/^barrier \d/.test(line))
+  expect(program.stdout).toMatch(/barrier 4 \(write\) released by [ac] .* without b \(killed\)/)
+  // The announcement before the start has three paths, which take more lines in a deep folder.
+  const screen = screenOf(program.stdout)
   expect(
     screen.length - screen.findIndex((line) => line.startsWith('Started')) + 7,
     program.stdout,
@@ -74,7 +74,7 @@ it("the README's three nodes finish their plan without the one that is killed", 
   for (const file of summaries) {
     const { status, stages, machines } = await readSummary(path.dirname(file))
     expect(status).toBe('completed')
-    expect(stages.find(({ name }) => name === 'mixed')?.counted).toEqual(['a', 'b', 'c'])
+    expect(stages.find(({ name }) => name === 'write')?.counted).toEqual(['a', 'b', 'c'])
     expect(stages.at(-1)?.counted).toEqual(['a', 'c'])
     expect(machines.find(({ name }) => name === 'c')?.runtime).toMatch(/^deno/i)
   }

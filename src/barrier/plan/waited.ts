@@ -41,7 +41,7 @@ function latestWait({ state, now }: Step, plan: PlanState, lead: LeaderState, st
     if (at > last.at) last = { name, at }
   }
 
-  // Otherwise the barrier has waited for a member that never came, or for an election.
+  // A release follows its last member at once. If over a quarter of the wait came after that, it was for a lost member or an election.
   const isCause = now - last.at < waitedMs / 4
   return isCause ? { waitedMs, waitedFor: last.name } : { waitedMs }
 }

@@ -89,7 +89,7 @@ export async function joinAsClient(
   let isFound = await waitForAgent(mesh, wait, stop)
   const isBusy = !isFound && busyPeerMs > 0 && mesh.awaitsBusyPeer?.() === true
   if (isBusy) {
-    if (isNamed) say(`The peer is there, but hasn't answered yet. Waiting up to ${busyPeerMs / 1000} s more.`)
+    if (isNamed) say(`No peer has answered yet, but one may only be busy. Waiting up to ${busyPeerMs / 1000} s more.`)
     isFound = await waitForAgent(mesh, busyPeerMs, stop)
   }
   stopListening()
