@@ -25,6 +25,8 @@ type Trouble = Pick<BurstOfOp, 'fromMs' | 'ms' | 'failed' | 'gapMs'>
 interface Burst extends BurstOfOp {
   /** The pause of the same process that has all these failures, if there is one. */
   readonly pause: Span | undefined
+  /** The time since the last command began. 0 if there was none. */
+  readonly sinceCommandMs: number
   /** The mean time between two operations of that process. */
   readonly intervalMs: number
 }
@@ -49,7 +51,7 @@ export function possiblePausesIn(load: Load, loadEndMs: number): PossiblePause[]
   )
 
   return [...ops].flatMap((op) => {
-    const seen = seenOf(op, load.agents)
+    const seen = seenOf(op, load)
     const all = [...ofFailures(seen, load.commandsAt, loadEndMs), ...ofStalls(seen)]
     const [longest] = all.sort((a, b) => Number(b.isOpen) - Number(a.isOpen) || b.ms - a.ms)
 
@@ -60,7 +62,7 @@ export function possiblePausesIn(load: Load, loadEndMs: number): PossiblePause[]
   })
 }
 
-function seenOf(op: string, agents: readonly AgentStage[]): Seen {
+function seenOf(op: string, { agents, commandsAt }: Load): Seen {
   const startAt = startOf(agents)
   const ofEach = agents.map((agent) => {
     const lagMs = lagOf(agent, startAt)
@@ -73,7 +75,13 @@ function seenOf(op: string, agents: readonly AgentStage[]): Seen {
     const intervalMs = tried === 0 ? 0 : (endedAt - startedAt - lateByMs) / tried
 
     const bursts = own(burstsOf(op, agent)).map((one) => {
-      return { ...one, intervalMs, pause: pauses.find((pause) => isIn(one, pause)) }
+      const commandMs = commandsAt.findLast((atMs) => atMs <= one.fromMs) ?? one.fromMs
+      return {
+        ...one,
+        sinceCommandMs: one.fromMs - commandMs,
+        intervalMs,
+        pause: pauses.find((pause) => isIn(one, pause)),
+      }
     })
     return { bursts, waits: [...pauses, ...own(agent.result.partialOutages)], stalls: own(agent.result.stalls) }
   })
@@ -170,8 +178,11 @@ function areClean(bursts: readonly Burst[]): boolean {
 function withMargins(bursts: readonly Burst[], seen: Seen): Span {
   const troubles = troublesOf(bursts, seen)
   const failing = hullOf(troubles)
-  const untilMs = latestEnd(failing, marginOf(troubles.toReversed()), seen.stalls)
-  const fromMs = -latestEnd(mirrored(failing), marginOf(troubles), seen.stalls.map(mirrored))
+  // A single failure has no gap to another one. The command before it stands in for that, because the fault may have begun there.
+  const [first] = bursts
+  const loneGapMs = first !== undefined && sum(bursts, ({ failed }) => failed) === 1 ? first.sinceCommandMs : 0
+  const untilMs = latestEnd(failing, marginOf(troubles.toReversed(), loneGapMs), seen.stalls)
+  const fromMs = -latestEnd(mirrored(failing), marginOf(troubles, loneGapMs), seen.stalls.map(mirrored))
   return { fromMs, ms: untilMs - fromMs }
 }
 
@@ -203,10 +214,10 @@ function troublesOf(bursts: readonly Burst[], { waits }: Seen): Trouble[] {
   return troubles
 }
 
-/** `troubles`: the nearest to this end first. A single failure has no gap, and so no margin. */
-function marginOf(troubles: readonly Trouble[]): number {
+/** `troubles`: the nearest to this end first. */
+function marginOf(troubles: readonly Trouble[], leastGapMs: number): number {
   const edge = troubles.reduce((near, next) => (near.failed < EDGE_FAILURES ? joined(near, next) : near))
-  return edge.gapMs * (1 + FEW_GAPS / Math.max(1, edge.failed - 1))
+  return Math.max(edge.gapMs, leastGapMs) * (1 + FEW_GAPS / Math.max(1, edge.failed - 1))
 }
 
 function joined(a: Trouble, b: Trouble): Trouble {

@@ -17,6 +17,6 @@ it('an outage is never below its lower bound, and seldom above its upper one', {
 
   expect(played.filter(({ seconds, lower }) => seconds < lower - TOLERANCE_SECONDS)).toEqual([])
   expect(shareAbove(played.filter(({ hits }) => hits >= 20))).toBeLessThan(0.01)
-  // One failure has no length.
-  expect(shareAbove(played.filter(({ hits }) => hits >= 2 && hits < 20))).toBeLessThan(0.05)
+  // An outage that hits nothing leaves no trace.
+  expect(shareAbove(played.filter(({ hits }) => hits >= 1 && hits < 20))).toBeLessThan(0.05)
 })

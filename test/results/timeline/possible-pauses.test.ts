@@ -47,6 +47,14 @@ it('failures after a pause raise only its upper bound', () => {
   expect([Math.round(lower), Math.floor(upper)]).toEqual([4, 10])
 })
 
+it('a single failure may belong to an outage that began with the command before it', () => {
+  const failureAt = (second: number) => ({ faults: [all(second, second + 0.01)] })
+
+  expect(boundsOf(failureAt(10.1)).upper).toBeLessThan(3)
+  expect(boundsOf(failureAt(13)).upper).toBeGreaterThan(30)
+  expect(boundsOf(failureAt(5)).upper).toBe(0)
+})
+
 it('each command has its own outage, unless the failures go on beyond it', () => {
   const commandsAt = [10_000, 30_000]
   expect(boundsOf({ commandsAt, faults: [some(0.2, 10, 14), some(0.2, 30, 34)] }).upper).toBeLessThan(5.5)
