@@ -38,7 +38,7 @@ export interface Wanted extends WantedFolder {
   readonly onlyReads?: boolean
   /** The stage creates the folder if it is missing. */
   readonly isCreated?: boolean
-  /** The lock can't keep all other runs away, because they may hold one outside the plan's target. */
+  /** The lock can't keep all other runs away: the target lies inside a folder whose subfolders another run may use without looking. */
   readonly isExposed?: boolean
 }
 

@@ -33,7 +33,8 @@ import {
   untilReadersEnd,
   type Waiting,
 } from './other-runs.ts'
-import { runLocksOf } from './run-locks.ts'
+import { untilRivalsEnd } from './rival-locks.ts'
+import { rivalLocksOf, runLocksOf } from './run-locks.ts'
 import {
   ALL,
   type Folder,
@@ -93,6 +94,8 @@ export class Locks {
   readonly #watched = new Map<Folder, Watch>()
   /** When this agent has last looked at each of the plan's locks, if it was there. */
   readonly #foundAt = new Map<Folder, number>()
+  /** The folders from which this agent has looked for the locks of rivals, each with their number. */
+  readonly #searched = new Set<string>()
   /** The number of renewals so far. */
   #rounds = 0
   #timer: NodeJS.Timeout | undefined
@@ -168,6 +171,24 @@ export class Locks {
         }
       }),
     )
+    await this.#lookForRivals(putting, context, this.#waiting(context, signal)).catch((error) => {
+      this.#refusal = error
+      throw error
+    })
+  }
+
+  /** Throws IoError IN_USE if a run with this ID puts objects under the same names, with a lock in another folder. */
+  async #lookForRivals(works: readonly StageWork[], context: StageContext, waiting: Waiting): Promise<void> {
+    for (const rivals of works.flatMap((work) => orElse(() => rivalLocksOf(work, context), []))) {
+      const key = `${rivals.paths.length} ${rivals.base}`
+      if (this.#searched.has(key)) continue
+
+      await untilRivalsEnd(rivals, this.#signed.access, waiting).catch((error) => {
+        throwIfInUse(error)
+        this.#wasExposed = true
+      })
+      this.#searched.add(key)
+    }
   }
 
   /**
@@ -202,6 +223,7 @@ export class Locks {
       }
     }
     await settleAll((all ?? orElse(() => this.#wantedBy([work], context), [])).map(take))
+    await this.#lookForRivals([work], context, this.#waiting(context, signal, Math.min(RENEWED_MS, silenceMs)))
   }
 
   /** For an agent that comes back to a storage which keeps all that is written: no stage takes a lock. */
@@ -496,6 +518,7 @@ export class Locks {
           }
         }),
       )
+      await this.#lookForRivals([work], context, waiting)
     }
   }
 

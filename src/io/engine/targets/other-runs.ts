@@ -88,7 +88,7 @@ export async function answerOf<Answer>(base: string, ask: () => Promise<Answer>,
 }
 
 /** Waits until another plan's lock is gone or counts as dead. Throws IoError IN_USE, and what `answerOf` throws. */
-export async function untilFree(folder: Folder, lock: string, waiting: Waiting): Promise<Look> {
+export async function untilFree(folder: Pick<Folder, 'base' | 'files'>, lock: string, waiting: Waiting): Promise<Look> {
   const { signature, signal, onWait } = waiting
   const stamps = new Set<string>()
   let silentMs = 0
@@ -132,7 +132,7 @@ export async function untilFree(folder: Folder, lock: string, waiting: Waiting):
   }
 }
 
-function inUse({ base }: Folder, lock: string, run: string | null, advice: string): IoError {
+function inUse({ base }: Pick<Folder, 'base'>, lock: string, run: string | null, advice: string): IoError {
   if (isRunLock(lock)) {
     const what = `Another run with the ID ${run ?? 'of this one'} is putting objects into ${base}, under the same names`
     return new IoError('IN_USE', `${what}. ${advice}, or use another --run-id`)

@@ -33,7 +33,7 @@ export const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
 /** Returns the name of the lock that keeps other runs with this ID out of a folder: see run-locks.ts. */
 export const runLockOf = (run: string): string => RUN_LOCK + hashHex(run)
 
-export const isRunLock = (name: string | null | undefined): boolean => name?.startsWith(RUN_LOCK) === true
+export const isRunLock = (name: string | null | undefined): boolean => name?.includes(RUN_LOCK) === true
 
 export interface WantedFolder {
   readonly base: string
@@ -60,6 +60,7 @@ export interface Folder extends WantedFolder {
 
 /** Writes and finds a plan's lock files and markers, which contain its signature, and removes them when the plan ends. */
 export class SignedFiles {
+  readonly access: StorageAccess
   /** By `keyOf`. */
   readonly folders = new Map<string, Folder>()
   /** Whether the storage keeps all that is written to a folder, so that no file could be removed. */
@@ -70,11 +71,10 @@ export class SignedFiles {
   /** With those of the earlier attempts of a resumed plan, whose files it removes too. */
   #signatures: readonly string[] = []
   #holder: string | undefined
-  readonly #access: StorageAccess
   readonly #planId: string
 
   constructor(access: StorageAccess, isKept: (base: string) => boolean, planId: string) {
-    this.#access = access
+    this.access = access
     this.isKept = isKept
     this.#planId = planId
   }
@@ -93,7 +93,7 @@ export class SignedFiles {
 
     const known = this.folders.get(keyOf(wanted))
     if (known !== undefined) return known
-    const files = await openSmallFiles(wanted.base, this.#access, wanted.store)
+    const files = await openSmallFiles(wanted.base, this.access, wanted.store)
     const folder: Folder = { lock: null, ...wanted, files, own: new Set(), former: [], present: new Set(), levels: 0 }
     this.folders.set(keyOf(wanted), folder)
     return folder
@@ -104,7 +104,7 @@ export class SignedFiles {
     const path = localPath(base)
     if (path === null) return
 
-    const folders = new Folders(this.#access.containment, 1)
+    const folders = new Folders(this.access.containment, 1)
     try {
       folders.hold(asFolder(path), true)
     } finally {

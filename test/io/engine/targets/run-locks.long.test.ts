@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runLockOf } from '../../../../src/io/engine/targets/signed-files.ts'
 import { allowPlan, resolveContainment } from '../../../../src/io/mod.ts'
-import type { Engine } from '../../../../src/work/types.ts'
+import type { Engine, StageWork } from '../../../../src/work/types.ts'
 import {
   agentOf,
   allowing,
@@ -78,12 +78,46 @@ describe.each(['files', 'a bucket'])('on %s', (kind) => {
     expect(await putInto(outer, 'second')).toMatchObject({ code: 'IN_USE' })
   })
 
-  it("a run whose target may be another run's shard knows that its lock doesn't keep that run away", async () => {
+  describe("if the target of one is a shard of the other's puts", () => {
+    async function startBoth() {
+      const { base, objects } = await start()
+      const run = (target: string, work: StageWork, id = context().run) => {
+        const engine = startEngine(resolveContainment([target], false), {}, new TestPlan(target + work.type))
+        return runStage(engine, work, context({ run: id, targets: [target] }))
+      }
+      return {
+        objects,
+        outer: (id?: string) => run(base, operations([op('put', base, { prefixShards: 16 })], 3), id),
+        inner: (id?: string) => run(`${base}0a/`, operations([op('put', `${base}0a/`)], 3), id),
+        outerCleanup: () => run(base, cleanup([], { putUris: [base], putShards: 16 })),
+      }
+    }
+
+    it.each([
+      ['outer', 'inner'],
+      ['inner', 'outer'],
+      ['inner', 'outerCleanup'],
+    ] as const)('%s keeps %s out', async (first, second) => {
+      const both = await startBoth()
+      const result = await both[first]()
+      expect([result.status, result.wasExposed]).toEqual(['ok', undefined])
+
+      expect(await both[second]()).toMatchObject({ code: 'IN_USE', reason: expect.stringContaining('--run-id') })
+      expect((await both.objects()).filter((name) => name.includes('obj_'))).toHaveLength(3)
+    })
+
+    it('runs with different IDs both put', async () => {
+      const { outer, inner } = await startBoth()
+      expect([(await outer()).status, (await inner('other')).status]).toEqual(['ok', 'ok'])
+    })
+  })
+
+  it("a run whose target lies inside the folder of a KV cache knows that its lock doesn't keep all others away", async () => {
     const { base, engineOf } = await start()
     const putInto = (target: string) =>
       runStage(engineOf(new TestPlan(target)), operations([op('put', target)], 3), context({ targets: [target] }))
 
-    expect((await putInto(`${base}0a/`)).wasExposed).toBe(true)
+    expect((await putInto(`${base}kv-cache/sub/`)).wasExposed).toBe(true)
     expect((await putInto(`${base}other/`)).wasExposed).toBeUndefined()
   })
 
