@@ -2,8 +2,10 @@
 
 import { askPeers } from '../../agent/control/ask-peers.ts'
 import { someOf } from '../../barrier/mod.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { cleanupTooEarlyError } from '../session/left-behind.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
+import { say } from '../terminal/say.ts'
 import { findRun } from './remote/find-run.ts'
 import type { Launcher } from './remote/launcher.ts'
 import { loadRun, type RunState } from './remote/run-state.ts'
@@ -23,9 +25,17 @@ export async function checkNotRunning(
   const saved = await loadRun(runId)
   const isOnHosts = saved !== null && saved.isOver !== true
   // Agents that can't be asked show nothing. The check of the hosts and the lock may still find the run.
-  const asked = isOnHosts ? launcherOf(saved).then((one) => workingOnHosts(one, saved)) : workingHere(runId, secretFile)
-  const working = await asked.catch(() => [])
+  const working = isOnHosts
+    ? await launcherOf(saved)
+        .then((launcher) => workingOnHosts(launcher, saved))
+        .catch(warnOfUnknown)
+    : await workingHere(runId, secretFile).catch(() => [])
   if (working.length > 0) throw cleanupTooEarlyError(runId, `on ${someOf(working)}`)
+}
+
+function warnOfUnknown(error: unknown): string[] {
+  say(`warning: it is unknown whether the run's agents have ended. ${describeFailure(error).message}`)
+  return []
 }
 
 async function workingOnHosts(launcher: Launcher, saved: RunState): Promise<string[]> {

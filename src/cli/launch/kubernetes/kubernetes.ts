@@ -80,6 +80,8 @@ export class KubernetesLauncher implements Launcher {
   /** Settles when the pods of this run exist; null while this command owns none. */
   #created: Promise<unknown> | null = null
   #isReleased = false
+  /** The last look at the pods has failed, and the user knows it. */
+  #isListFailing = false
   /** It hasn't asked the cluster yet, so its answer is current for all who wait for it. */
   #nextLook: Promise<ReadonlySet<string> | null> | null = null
   /** For a cleanup: the run's pods on nodes that don't answer. They keep their names and their results, and count as hosts that are down. */
@@ -304,8 +306,19 @@ export class KubernetesLauncher implements Launcher {
     await this.#delete('pods', [...kept, ...this.#stranded])
     // Without its options, only the cluster knows whether the run has claims.
     const { pods } = this.#options
-    const hasClaims = pods === null ? (await this.#ownClaims().catch(() => [])).length > 0 : hasOwnClaims(pods)
+    const hasClaims = pods === null ? await this.#findsOwnClaims() : hasOwnClaims(pods)
     if (hasClaims) await this.#delete('pvc', kept.map(claimOf))
+  }
+
+  /** False, with a warning, if that is unknown. */
+  async #findsOwnClaims(): Promise<boolean> {
+    try {
+      return (await this.#ownClaims()).length > 0
+    } catch (error) {
+      const list = this.#typed(['get', 'pvc', this.#selector])
+      say(`warning: ${describeFailure(error).message}. "${list}" shows whether the run has left any`)
+      return false
+    }
   }
 
   async #ownClaims(): Promise<string[]> {
@@ -343,7 +356,12 @@ export class KubernetesLauncher implements Launcher {
   async #lookSoon(): Promise<ReadonlySet<string> | null> {
     await sleep(GATHER_EACH_MS * this.#pods.length)
     this.#nextLook = null
-    const pods = await this.#list().catch(() => null)
+    const pods = await this.#list().catch((error: unknown) => {
+      if (!this.#isListFailing)
+        say(`warning: it is unknown whether the pods have ended. ${describeFailure(error).message}`)
+      return null
+    })
+    this.#isListFailing = pods === null
     return pods && new Set(pods.filter(({ hasEnded }) => !hasEnded).map(({ name }) => name))
   }
 

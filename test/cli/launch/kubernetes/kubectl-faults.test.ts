@@ -95,3 +95,20 @@ esac`
   await new KubernetesLauncher({ runId: 'run', pods, context: null, namespace: null }).acquire()
   expect(write.mock.calls.map(([text]) => text).join('')).toMatch(/may change your figures: near\n/)
 })
+
+it("no pod counts as gone while kubectl can't list them, and the error is told once", async () => {
+  const folder = tempFolder()
+  writeFileSync(path.join(folder, 'kubectl'), '#!/bin/sh\necho "etcd is down" >&2; exit 1', { mode: 0o755 })
+  vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => {
+    write.mockRestore()
+    vi.unstubAllEnvs()
+  })
+  const launcher = new KubernetesLauncher({ runId: 'run', pods: null, context: null, namespace: null })
+
+  expect([await launcher.goneOf(['pod']), await launcher.whyEnded(['pod'])]).toEqual([[], null])
+  expect(write.mock.calls.map(([text]) => String(text).replace(/\s+/g, ' '))).toEqual([
+    expect.stringMatching(/unknown whether the pods have ended.*etcd is down/),
+  ])
+})
