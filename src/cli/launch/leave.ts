@@ -11,7 +11,7 @@ import { HostWarnings } from './remote/problems.ts'
 /** Hosts don't answer any more if none has stopped its peer for this long. 1,000 hosts together may take much longer. */
 const STOP_MS = 20_000
 /** After a completed plan, a host is awaited as long as a barrier awaits a silent agent. */
-const HEALTHY_STOP_MS = 60_000
+export const HEALTHY_STOP_MS = 60_000
 /** If the plan has already waited for an agent for longer than `STOP_MS`, its host only gets this time to show that it is there. */
 const ANSWER_MS = 5000
 /** After this time, the user is told why the command hasn't ended yet. */
@@ -107,7 +107,7 @@ class Patience {
 }
 
 /** By the name of each agent that was lost and didn't come back: for how long it hadn't answered, ms. */
-function lossesIn(end: SessionEnd | null): Map<string, number> {
+export function lossesIn(end: SessionEnd | null): Map<string, number> {
   const losses = new Map<string, number>()
   for (const { excluded, returned = [] } of end?.summary?.stages ?? []) {
     for (const { name, reason, silentMs = 0 } of excluded)

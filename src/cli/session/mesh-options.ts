@@ -20,6 +20,8 @@ export const BUSY_PEER_MS = 25_000
  * Reads the key of a mesh from a file; null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError
  * `SECRET_UNREADABLE`, or a MeshError `MESH_SECRET` if the file doesn't contain a key.
  */
+export async function readSecret(file: string): Promise<Uint8Array>
+export async function readSecret(file: string | null): Promise<Uint8Array | null>
 export async function readSecret(file: string | null): Promise<Uint8Array | null> {
   if (file === null) return null
   const { normalizeSecret } = await import('../../mesh/mod.ts')

@@ -34,11 +34,14 @@ import { type Caller, FIND_PEER_MS, type PeerSet, runOnPeers } from '../flow.ts'
 import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import type { NewRun } from '../remote/launcher.ts'
+import type { Removal } from '../slurm/other-nodes.ts'
 import { LocalPeers, type LocalPeersOptions, type SlurmTask } from './local-peers.ts'
 
 interface LocalRun extends Omit<NewRun, 'inputs'>, Pick<LocalPeersOptions, 'onEvent'> {
   /** Folders on the storage that only this run uses. They are removed at the end. */
   readonly ownFolders?: readonly string[]
+  /** Under srun: finds out what becomes of those folders on the other nodes. */
+  readonly onRemoval?: ((removal: Removal) => Promise<void>) | undefined
 }
 
 /**
@@ -117,12 +120,13 @@ export async function runOnLocalPeers(
   {
     ownFolders = [],
     onEvent,
+    onRemoval,
     ...caller
-  }: Caller & Pick<LocalRun, 'ownFolders' | 'onEvent'> & { readonly task?: SlurmTask },
+  }: Caller & Pick<LocalRun, 'ownFolders' | 'onEvent' | 'onRemoval'> & { readonly task?: SlurmTask },
 ): Promise<SessionEnd> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
   const names = caller.task?.all ?? namesFor({ command, plan })
-  const run = { command, runId, ownFolders, onEvent, plan: withAgents(plan, names) }
+  const run = { command, runId, ownFolders, onEvent, onRemoval, plan: withAgents(plan, names) }
   return await runOnPeers(localPeerSet(run, secret, caller.task), run, caller)
 }
 
@@ -162,12 +166,13 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
       const [start] = await Promise.allSettled([starting])
       if (start.status === 'rejected') return peers.kill()
 
-      const { ownFolders = [] } = run
-      const { end, aftermath } = leaving
+      const { ownFolders = [], onRemoval } = run
+      const { end, aftermath, quit } = leaving
       await leave(peers, names, leaving).finally(async () => {
-        await removeOwnFolders(ownFolders, aftermath, end?.status === 'interrupted')
+        const left = removeOwnFolders(ownFolders, aftermath, end?.status === 'interrupted')
+        await Promise.all([left, onRemoval?.({ end, left, aftermath, quit })])
         // The other tasks of srun may have their own disks.
-        aftermath.isRemoved = task === undefined && ownFolders.length > 0 && aftermath.left === undefined
+        if (task === undefined) aftermath.isRemoved = ownFolders.length > 0 && aftermath.left === undefined
       })
     },
   }
@@ -222,17 +227,20 @@ async function linesOnOwnResults(peers: LocalPeers, all: readonly string[]): Pro
     : [`An agent's copy ${has} the results:`, commandLine(['paceline', 'report', fullest])]
 }
 
-/** Removes the run's own folders from this machine, and notes those that stay. `isHurried`: the user has asked to quit at once. */
+/** Removes the run's own folders from this machine, and notes and returns those that stay. `isHurried`: the user has asked to quit at once. */
 export async function removeOwnFolders(
   folders: readonly string[],
   aftermath: Aftermath,
   isHurried: boolean,
-): Promise<void> {
+): Promise<string[]> {
+  const left: string[] = []
   for (const folder of folders) {
     const lines = await removeHere([folder], isHurried)
     aftermath.data.push(...lines)
-    if (lines.length > 0) aftermath.left = [...(aftermath.left ?? []), leftFolder(folder)]
+    if (lines.length > 0) left.push(folder)
   }
+  if (left.length > 0) aftermath.left = [...(aftermath.left ?? []), ...left.map(leftFolder)]
+  return left
 }
 
 /** The peers stop together, and share one folder. */

@@ -21,7 +21,7 @@ import { readSecret } from '../../session/mesh-options.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { agreedIn } from '../../session/partial-results.ts'
 import type { SessionEnd } from '../../session/session.ts'
-import { type Aftermath, newAftermath } from '../../session/session-end.ts'
+import { newAftermath } from '../../session/session-end.ts'
 import { watchSignals } from '../../session/signals.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
@@ -34,6 +34,7 @@ import { JOINED_HOSTS, planHosts, readHostList } from '../remote/host-list.ts'
 import { inCache, writePrivate } from '../remote/run-state.ts'
 import { askAboutJob, askWhyEnded } from './ask.ts'
 import { timeNotice } from './job.ts'
+import { firstRemaining, shareRemoval, type Tasks } from './other-nodes.ts'
 import { endIfOrphaned, forbidRequeue } from './slurm.ts'
 import { useCpusOfJob } from './task-cpus.ts'
 import { endOfOtherTask, TASK_FAILED } from './task-exit.ts'
@@ -86,11 +87,12 @@ export async function runAsTask(
   const job = agents.indexOf(own) < 2 ? await askAboutJob(SLURM_JOB_ID).catch(() => null) : null
   // One task looks after a batch job: the second, because the first runs on the batch node.
   const batch = job !== null && own === agents[1] ? await forbidRequeue(job) : null
+  const tasks = { own: own.name, agents, ownFolders, port: command.port }
   let removed: Promise<void> | undefined
   const removeKey = () => (removed ??= rm(keyFile, { force: true }))
   try {
     if (own !== agents[0]) {
-      const { exit, isFirstLost } = await takePart(command, { plan, tell }, task, ownFolders)
+      const { exit, isFirstLost } = await takePart(command, { plan, tell }, task, tasks)
       if (isFirstLost && job !== null && batch !== null) await removeKey().then(() => endIfOrphaned(job, batch))
       return exit
     }
@@ -99,10 +101,12 @@ export async function runAsTask(
     const notice = job && timeNotice(job, timeNeeded(plan, names))
     if (notice !== null) say(notice)
     await checkOut(command.out)
-    const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
+    const secret = await readSecret(command.secretFile)
+    const end = await runOnLocalPeers(command, plan, secret, {
       ...{ signals: watchSignals(), task, ownFolders, noted: launched.noted },
       // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
       onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
+      onRemoval: (removal) => shareRemoval({ ...tasks, secret }, removal),
       onEnd: (end, run) => tell(end, run, given),
     })
     const why = job === null || end.status === 'completed' ? null : await askWhyEnded(job.id)
@@ -127,10 +131,12 @@ async function takePart(
   command: Options<'run'> & { runId: string; secretFile: string },
   { plan, tell }: Pick<Launch, 'plan' | 'tell'>,
   task: SlurmTask,
-  ownFolders: readonly string[],
+  tasks: Omit<Tasks, 'secret'>,
 ): Promise<{ readonly exit: number; readonly isFirstLost: boolean }> {
   const runId = command.cleanupRun ?? command.runId
   await keyIsThere(command.secretFile)
+  // The file is removed when the plan starts.
+  const secret = await readSecret(command.secretFile)
   const peers = new LocalPeers({ runId, names: [task.name], plan, command, task })
   const signals = watchSignals()
   await peers.start()
@@ -147,7 +153,7 @@ async function takePart(
   await peers.stop()
   // Tasks on other nodes may still write there. The last one removes the rest.
   const aftermath = newAftermath()
-  await removeOwnFolders(ownFolders, aftermath, false)
+  const left = Promise.resolve(await removeOwnFolders(tasks.ownFolders, aftermath, false))
   sayAftermath(aftermath)
   let isNeeded = false
   try {
@@ -159,26 +165,22 @@ async function takePart(
     }
     isNeeded = true
     const end = await endOfFolder(folder)
-    const remaining = task.all.filter((name) => end.summary?.stages.at(-1)?.counted.includes(name))
-    const isWriter = end.status === 'completed' && remaining[0] === task.name
+    await shareRemoval({ ...tasks, secret }, { end, left, aftermath, quit: signals.first })
+    const remaining = firstRemaining(task.all, end)
+    const isWriter = end.status === 'completed' && remaining === task.name
     let dir = await folderOfSamePlan(command.out, folder)
     if (isWriter) {
       dir ??= await newFolder(path.resolve(command.out, path.basename(folder)))
       await cp(folder, dir, { recursive: true })
-      tell(await withLeftFolders(end, dir, aftermath), runId, command)
+      tell(await withLeftFiles({ ...end, results: { dir }, isWhole: true, aftermath }), runId, command)
     }
     const { status, unilateral } = end.summary ?? end
     const hasLogs = dir !== null && (await keepLogs(peers, [task.name], { ...end, results: { dir } }))
 
     // Without a sign of an end, the others may go on without this agent for hours.
     const isAborted = typeof failure === 'string' || status === 'aborted' || (await hasAbort(dir))
-    const addsLeft = !isWriter && aftermath.left !== undefined && isDecided({ status, unilateral })
-    const waitMs = addsLeft || (isAborted && status !== 'completed') ? stopPatienceMs(task.all.length) : 0
+    const waitMs = isAborted && status !== 'completed' ? stopPatienceMs(task.all.length) : 0
     const isComplete = dir !== null && (await untilComplete(dir, waitMs, signals.second))
-    if (addsLeft) {
-      if (isComplete && dir !== null) await withLeftFolders(end, dir, aftermath)
-      say(`The run is DOUBTFUL at best, because its folder stays on the node of ${task.name}`)
-    }
 
     const own = await agreedIn(folder).catch(() => 0)
     const first = dir === null ? 0 : await agreedIn(dir).catch(() => 0)
@@ -186,16 +188,11 @@ async function takePart(
     const isLate = status !== 'completed' && (first < own || mayHaveLateWork(end, task.name))
     if (isLate && isComplete && dir !== null) await copyLateWork(folder, dir, task.name)
     isNeeded = !hasLogs || keeps || (isLate && isAborted && !isComplete)
-    return { exit: isWriter ? end.exit : exit, isFirstLost: remaining[0] !== task.all[0] }
+    return { exit: isWriter ? end.exit : exit, isFirstLost: remaining !== task.all[0] }
   } finally {
     if (isNeeded) say(`The results and the log of ${task.name} stay on its node, in ${peers.scratch}`)
     else await peers.removeScratch()
   }
-}
-
-/** Adds the folders that stay on this node to the complete results in `dir`, and returns the end with those results. */
-function withLeftFolders(end: SessionEnd, dir: string, aftermath: Aftermath): Promise<SessionEnd> {
-  return withLeftFiles({ ...end, results: { dir }, isWhole: true, aftermath: { ...aftermath, data: [] } })
 }
 
 /** Whether this task's agent has ended without a decision that has its final report. */
