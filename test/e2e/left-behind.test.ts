@@ -32,6 +32,17 @@ it('checks and deletes the objects of an integrity stage in a bucket', async () 
   expect(runs.bucket.names()).toEqual([])
 })
 
+it('the printed cleanup goes to the server that only the environment of the run had named', async () => {
+  await using runs = await Runs.create()
+  writeFileSync(path.join(runs.cluster.folder, 'plan.yaml'), planOf([FILL, FAIL, CLEAN]))
+  const run = runs.command(['run', 'plan.yaml'], { env: { AWS_ENDPOINT_URL: runs.bucket.endpoint } })
+  await run.ended
+  expect(runs.bucket.names()).not.toEqual([])
+
+  await paste(runs, run, '--cleanup-run')
+  expect(runs.bucket.names()).toEqual([])
+})
+
 it('refuses the name of a result folder as the ID of its run', async () => {
   await using runs = await Runs.create()
   const name = 'local-1a-1-20270102T153814Z'
@@ -112,9 +123,11 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
 )
 
 it.skipIf(spawnSync('fio', ['--version']).status !== 0).each([
-  { how: '--cleanup-run', code: 'REMOVAL_WITHOUT_RECORD' },
-  { how: '--resume', code: 'FIO_FILES_LEFT' },
-])("$how says that fio's files may stay if their names were lost with all agents", async ({ how, code }) => {
+  { how: '--cleanup-run', code: 'REMOVAL_WITHOUT_RECORD', kills: 1 },
+  { how: '--cleanup-run', code: 'REMOVAL_WITHOUT_RECORD', kills: 2 },
+  { how: '--resume', code: 'FIO_FILES_LEFT', kills: 1 },
+  { how: '--resume', code: 'FIO_FILES_LEFT', kills: 2 },
+])("$how says that fio's files may stay if their names were lost (kills: $kills)", async ({ how, code, kills }) => {
   await using runs = await Runs.create()
   const data = path.join(runs.cluster.folder, 'data')
   const bin = path.join(runs.cluster.folder, 'bin')
@@ -129,9 +142,11 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0).each([
   writeFileSync(path.join(bin, 'fio'), script.join('\n'), { mode: 0o755 })
 
   const job = JSON.stringify(`[read]\nfilename=${data}/new\nsize=64k\n`)
+  const hold = path.join(runs.cluster.folder, 'hold')
+  const wait = `{ type: custom, command: sh, args: [-c, "while [ -e ${hold} ]; do sleep 0.1; done"] }`
   writeFileSync(
     path.join(runs.cluster.folder, 'plan.yaml'),
-    planOf([`{ type: fio, job: ${job} }`, CLEAN], `file://${data}/`),
+    planOf([`{ type: fio, job: ${job} }`, wait, CLEAN], `file://${data}/`),
   )
   const env = { PATH: `${bin}:${process.env.PATH}` }
   const run = runs.command(['run', 'plan.yaml', '--agents', '1', '--run-id', 'killed'], { env })
@@ -139,8 +154,18 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0).each([
   killAll(run)
   await run.ended
 
+  for (const file of globSync(`${runs.newest}/**/failover*`)) rmSync(file)
+
+  if (kills === 2) {
+    writeFileSync(hold, '')
+    const resumed = runs.resume()
+    await until(async () => (await runs.soFar())?.past.releases.length === 3)
+    killAll(resumed)
+    rmSync(hold)
+    await resumed.ended
+  }
+
   const folder = runs.newest
-  for (const file of globSync(`${folder}/**/failover*`)) rmSync(file)
   const words = how === '--resume' ? [how, folder] : [path.join(folder, 'plan.yaml'), how, 'killed']
   const command = runs.command(['run', ...words, '--json'])
   await command.ended

@@ -23,6 +23,7 @@ import { checkAgentsAgree } from '../session/agent-flags.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
+import { withFormerEndpoint } from './former-endpoint.ts'
 import { runWithLauncher } from './launchers.ts'
 import { fittedExample } from './quickstart.ts'
 
@@ -49,7 +50,7 @@ interface Generated extends MadePlan {
  * choose. Returns the exit code.
  */
 export async function launch(
-  command: Options<'run'>,
+  given: Options<'run'>,
   {
     text,
     file = NO_FILE,
@@ -63,8 +64,9 @@ export async function launch(
     isResumable = text === undefined,
   }: Partial<Omit<Launch, 'plan'> & Generated> = {},
 ): Promise<number> {
-  checkFlags(command)
-  if (text === undefined) await refuseTarget(command.plan)
+  checkFlags(given)
+  if (text === undefined) await refuseTarget(given.plan)
+  const command = await withFormerEndpoint(given)
   const own = text ?? (await fittedExample(command))
   const skipped = skippedTypes(command)
   const read =

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { ownAbout } from '../../agent/own-about.ts'
 import { someOf } from '../../barrier/mod.ts'
-import { serversOf } from '../../io/mod.ts'
 import { hasEndedCleanly } from '../../results/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
@@ -15,6 +14,7 @@ import { checkFolderIsQuiet, tellUnknown } from '../session/resume/former-agents
 import { cannotResume } from '../session/resume/refusals.ts'
 import { checkAgents, nextAttempt, readUnfinished, type Unfinished, withNewsOf } from '../session/resume/resumed-run.ts'
 import { holdStop, nextSignal, StoppedEarly } from '../session/signals.ts'
+import { formerEndpoint } from './former-endpoint.ts'
 import { type FormerPeers, findFormerPeersHere, findFormerPeersOnHosts } from './former-peers.ts'
 import { agentsOn, checkFlags, launchPlan } from './launch.ts'
 import { loadRun } from './remote/run-state.ts'
@@ -61,7 +61,7 @@ async function flagsFor(unfinished: Unfinished, given: Options<'run'>): Promise<
     throw cannotResume(dir, `its fio jobs work in ${origin.workingFolder}. Run this command there`)
   }
 
-  const endpoint = given.endpoint ?? origin.endpoint ?? (await formerServer(unfinished))
+  const endpoint = given.endpoint ?? (await formerEndpoint(unfinished))
   return { ...given, runId: summary.run, endpoint, hosts: hosts?.join(',') ?? null, hostsFile: null }
 }
 
@@ -75,16 +75,6 @@ function checkWasHere({ dir, origin, summary }: Unfinished): void {
   const advice =
     'Add --hosts, --slurm or --kubernetes, or use "paceline submit --resume" for nodes that you have started'
   throw cannotResume(dir, `its agents ran on ${someOf(hosts) || 'hosts'}, and would now run on this machine. ${advice}`)
-}
-
-/** The one S3 server that the environment had named, unless it still does. The agents refuse any other change of servers. */
-async function formerServer({ past: { servers }, plan }: Unfinished): Promise<string | null> {
-  const [first] = servers
-  const isOne = servers.every(({ uri, device }) => uri.startsWith('s3:') && device === first?.device)
-  if (first === undefined || !isOne || !URL.canParse(first.device)) return null
-
-  const present = await serversOf(first.uri, null, plan.store).catch(() => [])
-  return present.some(({ url }) => url === first.device) ? null : first.device
 }
 
 async function lookBack(

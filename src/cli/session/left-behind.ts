@@ -13,7 +13,7 @@ import { shellWord } from '../../shared/width.ts'
 import type { Topic } from '../../work/channel/topic.ts'
 import { isLayout } from '../../work/kinds/fio/effects.ts'
 import { endsByFolder } from '../../work/kinds/fio/ends.ts'
-import { fileEndsTopic, isTold, newFilesTopic } from '../../work/kinds/fio/topic.ts'
+import { fileEndsTopic, hasGap, isTold, newFilesTopic } from '../../work/kinds/fio/topic.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
 import { OUT_DEFAULT } from '../arguments/common-flags.ts'
 import { say } from '../terminal/say.ts'
@@ -58,7 +58,7 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
   const dir = path.dirname(file)
   refuseFolderName(run, [path.join(dir, '..'), out, '.'])
 
-  const isCopy = path.basename(file) === 'plan.yaml' && existsSync(path.join(dir, 'decisions.jsonl'))
+  const isCopy = isInResults(file)
   // The plan of an earlier cleanup has its facts already.
   const hasFacts = /\bleft_behind:/.test(plan.yaml)
   let { yaml } = plan
@@ -88,6 +88,11 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
     say(`warning: ${what}: ${describeFailure(error).message}`)
   }
   return withFacts({ ...plan, yaml }, file, { ...facts, run })
+}
+
+/** Tells whether a plan file is the copy in a result folder. */
+export function isInResults(file: string): boolean {
+  return path.basename(file) === 'plan.yaml' && existsSync(path.join(path.dirname(file), 'decisions.jsonl'))
 }
 
 async function withHostsOfDataSets(plan: Plan, file: string, out: string): Promise<Plan> {
@@ -176,19 +181,25 @@ function namesOf(run: EarlierRun): LeftBehind {
   return { folders, ...filesOfFio(past), ...(untold.length > 0 && { untold }) }
 }
 
-/** Returns the places of a fio job that was laying out its files when the run ended, if an agent has left neither a report nor their names. */
+/** Returns the places of the fio jobs that may have created files which no note names, in any attempt of the run. */
 function untoldPlacesOf({ plan, summary, past }: EarlierRun): string[] {
-  const stage = plan.stages[past.releases.at(-1)?.line.sequence ?? 0]
-  if (stage === undefined) return []
-
-  const { position } = stage
   const { agents, stages } = summary
   const notes = statesIn(past, newFilesTopic)
-  const reporters = stages[position - 1]?.agents.filter(({ partial }) => !partial).map(({ name }) => name) ?? []
-  const silent = agents.filter((agent) => !reporters.includes(agent) && !isTold(notes, agent, position))
 
-  const layouts = silent.map((agent) => stage.workFor(agent, agents)).filter(isLayout)
-  return [...new Set(layouts.flatMap((work) => leavesOf(stage, summary)?.places(work) ?? []))]
+  // The run may have ended in a layout, before an agent had left a report or a note.
+  const last = (past.releases.at(-1)?.line.sequence ?? 0) + 1
+  const reporters = stages[last - 1]?.agents.filter(({ partial }) => !partial).map(({ name }) => name) ?? []
+  const silent = agents.filter((agent) => !reporters.includes(agent) && !isTold(notes, agent, last))
+
+  const places = plan.stages.flatMap((stage) => {
+    const { position } = stage
+    const untold = agents.filter(
+      (agent) => (position === last && silent.includes(agent)) || hasGap(notes, agent, position),
+    )
+    const layouts = untold.map((agent) => stage.workFor(agent, agents)).filter(isLayout)
+    return layouts.flatMap((work) => leavesOf(stage, summary)?.places(work) ?? [])
+  })
+  return [...new Set(places)]
 }
 
 function statesIn<Message>({ states }: EarlierRun['past'], { name, schema }: Topic<Message>): Message[] {

@@ -5,7 +5,7 @@ import { type Stats, statSync } from 'node:fs'
 import { orElse } from '../../../shared/io-errors.ts'
 import { isOutsideOf } from '../../../work/kinds/fio/ends.ts'
 import { optionOf } from '../../../work/kinds/fio/job-file.ts'
-import { isTold, type NewFilesNote, newFilesTopic } from '../../../work/kinds/fio/topic.ts'
+import { hasGap, isTold, type NewFilesNote, newFilesTopic } from '../../../work/kinds/fio/topic.ts'
 import type { Life } from '../../../work/life.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import type { Removed } from '../../../work/results/result.ts'
@@ -32,11 +32,12 @@ export class FileNotes {
   }
 
   /** Tells which files fio will create, also if there are none. Throws IoError BAD_JOB if their names are too many. */
-  tellNew(missing: readonly string[], { agent, sequence }: StageContext): void {
+  tellNew(missing: readonly string[], { agent, sequence }: StageContext, followsGap: boolean): void {
     this.#last = { id: randomUUID(), at: Date.now() }
 
     const { id } = this.#last
-    this.#channel.send(newFilesTopic, { agent, id, sequence, groups: describeNewFiles(missing) })
+    const groups = describeNewFiles(missing)
+    this.#channel.send(newFilesTopic, { agent, id, sequence, groups, ...(followsGap && { followsGap }) })
     this.#settled.add(id)
   }
 
@@ -47,6 +48,11 @@ export class FileNotes {
       agent,
       sequence,
     )
+  }
+
+  /** Tells whether a note says that an earlier one for this layout was lost. */
+  hasGap({ agent, sequence }: StageContext): boolean {
+    return hasGap(this.#all(), agent, sequence)
   }
 
   /** Adds the times of the files to this agent's notes. Call it when the layout has ended. */

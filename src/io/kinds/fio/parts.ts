@@ -193,7 +193,7 @@ export class FioStages {
       await holdDevicesOf(job, context, this.#devices)
       this.#devices.tell(context.agent)
       const missing = missingFilesOf(job)
-      this.notes.tellNew(missing, context)
+      this.notes.tellNew(missing, context, this.#followsGap(job, context))
       for (const file of missing) this.#made.add(file)
       this.#beginRecord(job, context)
       // fio creates them for names with a slash.
@@ -346,6 +346,13 @@ export class FioStages {
       }
       return inherited
     })
+  }
+
+  /** Tells whether a former try of this layout may have created some of the job's files, and has left no note. */
+  #followsGap({ sections }: PlacedJob, context: StageContext): boolean {
+    const wasBegun = this.#unreported.some((one) => one.context.sequence === context.sequence)
+    if (!wasBegun || this.notes.wasTold(context)) return false
+    return sections.some(({ files }) => files.some((file) => !namesDevice(file) && existsSync(file)))
   }
 
   /** Returns the files of the layouts whose notes may have been lost with their processes. Nobody knows whether fio has created them. */

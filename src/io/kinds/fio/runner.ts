@@ -50,8 +50,9 @@ export const fio: Runner<FioWork> = {
     if (work.phase !== 'layout') return
     const jobs = runtime.stateOf(FioStages)
     const own = ownResult()
-    if (own === null) jobs.noteUnreported(work, context)
-    else orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
+    if (own === null || jobs.notes.hasGap(context)) jobs.noteUnreported(work, context)
+    if (own !== null)
+      orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
     // The former process had the consent for the files that the job writes. They are older than this one, but not foreign.
     const sections = own?.status === 'ok' ? orElse(() => placeJob(work, context, runtime.containment).sections, []) : []
     const written = new Set(sections.filter(writes).flatMap(({ files }) => files))

@@ -16,6 +16,8 @@ const noteSchema = z.object({
   groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
   /** When the run's earlier attempts were alive, by the clock of the agent's host. Missing in a note of the running attempt. */
   lives: livesSchema.exactOptional(),
+  /** An earlier try of this layout has left no note, so the files that this one has found may be fio's too. */
+  followsGap: z.boolean().exactOptional(),
   /** Up to format 12: the groups lack some of the files. */
   isCut: z.boolean().exactOptional(),
 })
@@ -24,7 +26,13 @@ export type NewFilesNote = Data<typeof noteSchema>
 
 /** Tells whether an agent has said which files fio creates in an iteration. If it died just as fio began, that may have been lost. */
 export function isTold(notes: readonly NewFilesNote[], agent: string, sequence: number): boolean {
-  return notes.some((note) => note.agent === agent && (note.sequence ?? sequence) === sequence)
+  const hasNote = notes.some((note) => note.agent === agent && (note.sequence ?? sequence) === sequence)
+  return hasNote && !hasGap(notes, agent, sequence)
+}
+
+/** Tells whether an agent has repeated a layout whose note was lost, and has found files that fio may have created then. */
+export function hasGap(notes: readonly NewFilesNote[], agent: string, sequence: number): boolean {
+  return notes.some((note) => note.agent === agent && note.sequence === sequence && note.followsGap === true)
 }
 
 export const newFilesTopic: Topic<NewFilesNote> = {
