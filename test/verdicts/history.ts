@@ -343,9 +343,10 @@ export function planOf(history: History): string {
   const expect = Object.entries(limits).map(([name, ms]) => [name, `${ms}ms`])
   const entries = { get: { op: 'get', path: 'old/*' }, put: { op: 'put', path: 'new/', object_size: 1024 } }
   // A promise needs more rounds than these short stages play. Extra time would change a story that lasts until their end.
+  // Wrong data is no such story: it counts whenever a read meets it, and a promise about listings never does.
+  const endOf = ({ effect, untilMs }: Fault): number => (effect === 'wrong data' ? 0 : untilMs)
   const endsCalmly = runs.every(
-    ({ faults, commandMs }) =>
-      Math.max((commandAtMs ?? 0) + commandMs, ...faults.map(({ untilMs }) => untilMs)) < history.durationMs,
+    ({ faults, commandMs }) => Math.max((commandAtMs ?? 0) + commandMs, ...faults.map(endOf)) < history.durationMs,
   )
   const own = {
     execute: { concurrency: lanes, workload: history.ops.map((op) => entries[op]) },

@@ -66,7 +66,7 @@ async function judge(history: History): Promise<Judged> {
     const truth = truthOf(history, played.hits)
     const inTotals =
       mistakeInTotals(history, played.summary, played.served) ??
-      mistakeInRows(history, played.summary, played.rows, played.served)
+      mistakeInRows(history, played.summary, played.rows, played.served, played.lastSamples)
     const mistake =
       inTotals ??
       wrongLengthIn(played, history) ??

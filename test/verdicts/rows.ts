@@ -10,6 +10,13 @@ export interface TotalRow {
   readonly ops: number
 }
 
+/** An agent's last sample includes the rest of its time, so it may be almost two seconds long. */
+export interface LastSample {
+  readonly agent: string
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
 /** Agents that have started together take their samples within this time. */
 const TOGETHER_MS = 25
 /** Otherwise a sample lies in two rows. The last one of a process may be almost two seconds long. */
@@ -23,6 +30,7 @@ export function mistakeInRows(
   { stages }: RunSummary,
   rows: readonly TotalRow[],
   served: readonly Served[],
+  lastSamples: readonly LastSample[],
 ): string | null {
   const last = stages.at(-1)
   if (stage !== 'execute' || last?.type !== 'execute') return null
@@ -40,7 +48,12 @@ export function mistakeInRows(
   const senders = [...new Set(served.map(({ agent }) => agent))]
   for (const { fromMs, untilMs, ops } of rows) {
     const where = `the row until ${Math.round(untilMs)} ms has ${ops} operations`
-    const around = servedIn(fromMs - slackMs, untilMs + slackMs)
+    // If the other agents end later, a last sample lies in two rows. Nobody knows in which of them its operations ended.
+    const inRow = lastSamples.filter((one) => one.fromMs < untilMs - slackMs && one.untilMs > fromMs + slackMs)
+    const around = senders.reduce((sum, name) => {
+      const own = inRow.find(({ agent }) => agent === name) ?? { fromMs, untilMs }
+      return sum + servedIn(Math.min(fromMs, own.fromMs) - slackMs, Math.max(untilMs, own.untilMs) + slackMs, name)
+    }, 0)
     if (ops > around) return `${where}, and the server has ${around} around that time`
 
     const starts = Array.from({ length: (2 * SAMPLE_MS) / 100 }, (_, at) => fromMs - SAMPLE_MS + 100 * at)

@@ -15,6 +15,8 @@ describe('histories that were judged wrongly', () => {
     ['sees that errors have stopped, although a backlog ends with the last one', 30072, /^[^)]*\) passed/],
     ['takes no read that a consistency stage has given up for a slow answer', 208083, /^[^)]*\) doubtful/],
     ["takes no failed request of a lock's renewal for an error of the load", 232566, /^[^)]*\) passed/],
+    ['gives a promise its rounds if wrong data never ends', 200691, /^[^)]*\) passed/],
+    ['divides the last sample of an agent that ends before the others', 200209, /^[^)]*\) not_met/],
   ] as const
 
   let lines: string[]

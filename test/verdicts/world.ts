@@ -25,7 +25,7 @@ import { type Edition, withSamples } from '../../src/work/results/editions.ts'
 import type { StageResult } from '../../src/work/types.ts'
 import { Prng } from '../sim/prng.ts'
 import { type History, isPrepared, planOf, targetsOf } from './history.ts'
-import type { TotalRow } from './rows.ts'
+import type { LastSample, TotalRow } from './rows.ts'
 import { current } from './stand-ins/run-command.ts'
 import { endpointOf, type Hit, type Served, Storage } from './storage.ts'
 import { after, inVirtualTime, now, wait } from './time.ts'
@@ -38,6 +38,7 @@ export interface Played {
   /** In the last iteration, with times from its start. */
   readonly served: readonly Served[]
   readonly rows: readonly TotalRow[]
+  readonly lastSamples: readonly LastSample[]
   /** Only this file may load the product, because the stand-ins must be in place first. */
   readonly describePauses: typeof describePauses
   readonly pauseBounds: typeof pauseBounds
@@ -130,7 +131,12 @@ class World {
           untilMs: at - this.#startAt,
           ops,
         }))
-      return { summary, record, hits: this.#hits, served: this.#served, rows, describePauses, pauseBounds }
+      const lastSamples = (results.stages.at(-1)?.agents ?? []).map(({ agent, result: { perf } }) => ({
+        agent,
+        fromMs: 1000 * (perf.at(-2)?.second ?? 0),
+        untilMs: 1000 * (perf.at(-1)?.second ?? 0),
+      }))
+      return { summary, record, hits: this.#hits, served: this.#served, rows, lastSamples, describePauses, pauseBounds }
     } finally {
       for (const agent of this.#agents) await agent.close()
     }
