@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { cpuLimits, engineLimits } from '../../src/io/engine/meters/warnings.ts'
 import { MissingMounts } from '../../src/io/engine/targets/missing-mounts.ts'
 import { watchJob } from '../../src/io/kinds/fio/watch-job.ts'
-import { overviewOf, renderTable } from '../../src/report/mod.ts'
+import { findingsInJson, overviewOf, renderTable } from '../../src/report/mod.ts'
 import { readJobFile } from '../../src/work/kinds/fio/job-file.ts'
 import { type AgentCause, causeOf, diagnosedWith } from '../../src/work/results/causes.ts'
 import { plainResult } from '../../src/work/results/result.ts'
@@ -85,6 +85,41 @@ describe('a flat peak', () => {
 
   it("is the storage's limit only if the agent's link has room", () => {
     expect([limitWith(10_000), limitWith(1000)]).toEqual(['storage', 'client'])
+  })
+})
+
+describe('full CPUs of a client', () => {
+  function limitsWith(process: number | null, hosts = ['h'], causes: readonly AgentCause[] = []) {
+    const latencyFrom = causes.length > 0 ? 'intended_start' : 'start'
+    const measuring = { ...PLAIN.measuring, lanes: 2, busyShare: 1, latencyFrom } as const
+    const work = gets(2000, 10, {
+      room: { ...ROOM, busy: 1 },
+      cpu: { host: 1, process },
+      measuring,
+      ...diagnosedWith(causes),
+    })
+    const agents = hosts.map((_, at) => `a${at}`)
+    const summary = summaryOf(planOf('type: execute'), [{ ...work, seconds: 10 }], { agents })
+    const machines = summary.machines.map((one, at) => ({ ...one, host: hosts[at] ?? '' }))
+    return findingsInJson({ ...summary, machines }, []).flatMap(({ limits }) => limits)
+  }
+  const NAMED = [{ code: 'client_cpu' }]
+  const UNKNOWN = [{ code: 'unknown', next: 'idle_clients' }]
+
+  it('are the limit of a load that used them, and not of a light one', () => {
+    expect(limitsWith(0.9)).toMatchObject(NAMED)
+    expect(limitsWith(null)).toMatchObject(NAMED)
+    expect(limitsWith(0.03)).toMatchObject(UNKNOWN)
+  })
+
+  it('count the agents of one host together', () => {
+    expect(limitsWith(0.15, ['h', 'h'])).toMatchObject(NAMED)
+    expect(limitsWith(0.15, ['h', 'i'])).toMatchObject(UNKNOWN)
+  })
+
+  it("don't let the storage take the blame for a missed rate", () => {
+    const lagged = causeOf('RATE_LAGGED', { reached: 200, planned: 500, lagMs: 900 })
+    expect(limitsWith(0.03, ['h'], [lagged])).toMatchObject(UNKNOWN)
   })
 })
 

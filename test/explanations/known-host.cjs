@@ -3,6 +3,7 @@
 const fs = require('node:fs')
 const { syncBuiltinESMExports } = require('node:module')
 const { Socket } = require('node:net')
+const { availableParallelism } = require('node:os')
 
 const {
   port,
@@ -33,6 +34,9 @@ if (linkMbps !== undefined) {
   const list = fs.readdirSync
   fs.readdirSync = (folder, ...rest) => (folder === '/sys/devices/virtual/net/eth0' ? [] : list(folder, ...rest))
 }
+
+// The agent itself keeps the CPUs busy, and no other program.
+if (busy > 0) process.cpuUsage = () => ({ user: 1e4 * ticks(busy) * availableParallelism(), system: 0 })
 
 const read = fs.readFileSync
 fs.readFileSync = (file, ...rest) => {

@@ -44,6 +44,7 @@ const NEXT_STEPS = {
   sweep: 'A sweep would tell: {sweep}',
   higher_step: 'A step with more depth would tell',
   servers: '--servers can show more',
+  idle_clients: 'A run without other programs on the clients would tell',
   undisturbed_run: 'A run without errors, pauses or missing work would tell',
 } as const
 

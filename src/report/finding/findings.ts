@@ -31,8 +31,8 @@ export interface StageFinding extends Finding {
 /** Returns one finding for each measured stage, and for each size or other kind of load in it. `servers`: empty without `--servers`. */
 export function findingsOf(summary: RunSummary, servers: readonly ServerEvidence[] = []): StageFinding[] {
   const evidence = new Map(servers.map((one) => [one.sequences[0], one]))
-  const isOnOneHost = new Set(summary.machines.map(({ host }) => host)).size < 2
-  const stepOf = (point: LoadedPoint): Step => ({ ...point, isOnOneHost, servers: evidence.get(point.counted[0]) })
+  const hosts = new Map(summary.machines.map(({ name, host }) => [name, host]))
+  const stepOf = (point: LoadedPoint): Step => ({ ...point, hosts, servers: evidence.get(point.counted[0]) })
 
   const findings = [...Map.groupBy(loadedPoints(summary).filter(isMeasured), ({ phase }) => phase)].flatMap(
     ([phase, points]) => {

@@ -1,6 +1,7 @@
 /** The limits that the agents' own reports show: their CPUs, threads and links, and slow hosts or endpoints. Pure. */
 
 import { bottleneckOf, type Cause, resultOf, type StageSummary } from '../../criteria/mod.ts'
+import { sum } from '../../shared/numbers.ts'
 import { roomCausesOf } from '../checks/client-had-room.ts'
 import { mayBeCachedNames, memoryCauses } from '../checks/reached-storage.ts'
 import type { Step } from './types.ts'
@@ -10,7 +11,10 @@ const SLOWER_PERCENT_MIN = 30
 /** A mean over the whole step includes its end, when lanes only wait. From this share on, a CPU or a link may have been full. */
 const NEARLY_FULL = 0.8
 
-const OF_CPUS = ['CLIENT_SATURATED', 'CLIENT_THROTTLED', 'CLIENT_CONFINED'] as const
+/** Agents that used a smaller share of their full CPUs may have had all that they needed. Other programs filled them. */
+const OWN_CPU_MIN = 0.2
+
+export const OF_CPUS = ['CLIENT_SATURATED', 'CLIENT_THROTTLED', 'CLIENT_CONFINED'] as const
 /** The storage may have got less load than the agents' figures say. */
 const HELD_BACK = ['STALLED', 'NO_MORE_THREADS', 'NO_NATIVE_MODULE', 'DEPTH_BY_THREADS', 'DEPTH_INTO_CACHE']
 
@@ -19,7 +23,9 @@ export function clientLimitsIn(steps: readonly Step[]): Cause[] {
   const find = (...codes: readonly string[]): Cause[] => steps.flatMap((step) => usualCauses(step, codes))
 
   const cpus = OF_CPUS.flatMap((code) => {
-    const agents = agentsOf(find(code))
+    const agents = agentsOf(find(code)).filter(
+      (name) => code === 'CLIENT_THROTTLED' || steps.some((step) => usedCpusOf(name, step)),
+    )
     return agents.length === 0 ? [] : bottleneckOf(code, {}, { agents })
   })
 
@@ -39,6 +45,14 @@ export function clientLimitsIn(steps: readonly Step[]): Cause[] {
   return limits
 }
 
+/** Tells whether the load itself took much of the CPUs of an agent's host. Nothing measures the CPU time of fio, so all may be its own. */
+function usedCpusOf(agent: string, { results, hosts }: Step): boolean {
+  return results.some(({ agents }) => {
+    const onHost = agents.filter(({ name }) => hosts.get(name) === hosts.get(agent))
+    return sum(onHost, ({ cpu }) => cpu.process ?? 1) >= OWN_CPU_MIN
+  })
+}
+
 /** Tells whether a bottleneck is about the CPUs of the clients. */
 export function isOfCpus({ code }: Cause): boolean {
   return OF_CPUS.some((one) => one === code)
@@ -52,7 +66,8 @@ function spreadOf({ values }: Cause): 'threads' | 'jobs' | 'agents' {
 
 /** Returns the hosts that were clearly slower than the others, except those whose reason is among `known`. */
 export function slowHostsIn(step: Step, known: readonly Cause[]): Cause[] {
-  if (step.isOnOneHost) return []
+  // On one host, a slow agent isn't a slow host.
+  if (new Set(step.hosts.values()).size < 2) return []
 
   const explained = agentsOf(known)
   const slow = usualCauses(step, ['SLOW_AGENT']).filter(({ values }) => Number(values.percent) >= SLOWER_PERCENT_MIN)

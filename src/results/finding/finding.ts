@@ -5,7 +5,15 @@ import { memoryCauses, wereNamesCached } from '../checks/reached-storage.ts'
 import { wasThrottled } from '../figures/busy.ts'
 import { bestOf, curveOf } from '../figures/curves.ts'
 import { wasOverloaded } from '../figures/outside-steps.ts'
-import { clientLimitsIn, hadClearRoom, isOfCpus, slowEndpointsIn, slowHostsIn, usualCauses } from './clients.ts'
+import {
+  clientLimitsIn,
+  hadClearRoom,
+  isOfCpus,
+  OF_CPUS,
+  slowEndpointsIn,
+  slowHostsIn,
+  usualCauses,
+} from './clients.ts'
 import {
   demandOf,
   type Growth,
@@ -89,6 +97,9 @@ function depthOrStorage(best: Step, higher: Step | undefined, growth: Growth | u
     if (isCapped) return [bottleneckOf('DEPTH_CAPPED')]
     return [bottleneckOf('DEPTH_TOO_LOW', { sign: 'rising', grewWith: settingOf(growth) })]
   }
+  // Other programs filled the CPUs. No counter says whether the load had to wait for them.
+  if (usualCauses(missed ?? best, OF_CPUS).length > 0) return unknown('idle_clients')
+
   if (growth?.shape === 'flat') {
     if (![growth.lower, growth.upper].every(hadClearRoom)) return unknown()
     return [bottleneckOf('STORAGE_FULL', { sign: hasStopped(growth) ? 'flat' : 'queueing' })]

@@ -69,8 +69,8 @@ export interface ServerEvidence {
 
 /** A measurement, with what its run knows about the machines. */
 export interface Step extends Measurement {
-  /** All agents ran on one host, so a slow agent isn't a slow host. */
-  readonly isOnOneHost?: boolean
+  /** The host of each agent. */
+  readonly hosts: ReadonlyMap<string, string>
   /** Missing in a run without `--servers`. */
   readonly servers?: ServerEvidence | undefined
 }

@@ -57,6 +57,8 @@ interface Run {
   readonly losses: readonly StageSummary[]
   /** The causes about slow and failing hosts and endpoints, by sequence. The iterations of one load may be in several stages. */
   readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
+  /** The host of each agent. */
+  readonly hosts: ReadonlyMap<string, string>
   /** The stages of the plan. */
   readonly planned: readonly StageOutline[]
   readonly outline: RunSummary['outline']
@@ -79,6 +81,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     losses: stages.filter(({ killed, delayed, returned }) => (killed ?? delayed ?? returned) !== undefined),
     hostCauses: hostCausesIn(run),
+    hosts: new Map(run.machines.map(({ name, host }) => [name, host])),
     outline: run.outline,
     planned: run.outline.stages,
     targets: run.outline.targets ?? [],
@@ -136,7 +139,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations)
   const wanted = chooseSteps(points, metrics, { ...stage, wholeSweep: wholeSweepOf(stage, run), excusedIn })
-  if (isPeak) markPeaks(points, run.hostCauses)
+  if (isPeak) markPeaks(points, run.hostCauses, run.hosts)
 
   // 2. Compare the answer with the limits of the plan.
   const isHeldUp = points.some(({ outsideBy, results }) => outsideBy !== undefined && results.some(wasRateHeldUp))

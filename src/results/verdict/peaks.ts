@@ -10,9 +10,10 @@ import type { Step } from '../finding/types.ts'
 type HostCauses = ReadonlyMap<number, readonly Cause[]>
 
 /** Sets `limitedBy` in the chosen point of each curve. It sums up the curve's finding, without the servers' counters. */
-export function markPeaks(points: readonly Measurement[], hostCauses: HostCauses): void {
+export function markPeaks(points: readonly Measurement[], hostCauses: HostCauses, hosts: Step['hosts']): void {
   const stepOf = (point: Measurement): Step => ({
     ...point,
+    hosts,
     results: point.results.map((one) => ({ ...one, causes: [...one.causes, ...(hostCauses.get(one.sequence) ?? [])] })),
   })
 
