@@ -2,8 +2,8 @@
 
 import { someOf } from '../barrier/mod.ts'
 import type { RunSummary } from '../criteria/mod.ts'
+import { areTooFew } from '../shared/few-operations.ts'
 import { formatCount, formatMeasured, formatRate, formatSeconds } from '../shared/format.ts'
-import { areTooFew } from './few-operations.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
 

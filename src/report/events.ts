@@ -1,7 +1,7 @@
 /** The events of a run as a table. Pure. */
 
 import { type EventKind, type EventLoad, isLarge, type RunEvent, type RunSummary } from '../criteria/mod.ts'
-import { eventsOfRun, longestIn } from '../results/mod.ts'
+import { BEFORE_EVENT, eventsOfRun, longestIn } from '../results/mod.ts'
 import { KILLED } from '../shared/deeds.ts'
 import {
   formatCount,
@@ -13,7 +13,7 @@ import {
   withoutZeros,
 } from '../shared/format.ts'
 import type { Cell, Column, EventMark, Row, ShownEvents, Tone } from './shown.ts'
-import { valueCell } from './tables.ts'
+import { p99Cell, valueCell } from './tables.ts'
 
 /** The page lists this many events. */
 const ROWS_MAX = 500
@@ -74,8 +74,10 @@ export function shownEvents(all: readonly RunEvent[], options: EventOptions): Sh
     ],
     ofLoad({ title: unit === 'ops/s' ? 'ops/s before' : 'rate before', unit }, ({ before }) => rateCell(before, unit)),
     ofLoad({ title: 'during', unit }, ({ during }) => rateCell(during, unit)),
-    ofLoad({ title: 'p99 before', unit: 'us', spare: 2 }, ({ before }) => latencyCell(before)),
-    ofLoad({ title: 'p99 during', unit: 'us', spare: 1 }, ({ during }) => latencyCell(during)),
+    ofLoad({ title: 'p99 before', unit: 'us', spare: 2 }, (event) =>
+      latencyCell(event.before, calmMsBefore(event, all)),
+    ),
+    ofLoad({ title: 'p99 during', unit: 'us', spare: 1 }, ({ during, ms }) => latencyCell(during, ms)),
   ]
   const columns = everyColumn.filter((one) => one !== false)
   const rows = events.map((event): Row => ({ cells: columns.map(([, cellOf]) => cellOf(event)) }))
@@ -161,9 +163,15 @@ function rateCell(load: EventLoad | null, unit: 'ops/s' | 'MiB/s'): Cell {
   return load === null ? UNKNOWN : valueCell(unit === 'ops/s' ? load.opsPerSecond : load.mibPerSecond, unit)
 }
 
+/** Returns the length of the time that stands for the load before an event. It begins after the event before. */
+function calmMsBefore({ sequence, fromMs }: RunEvent, all: readonly RunEvent[]): number {
+  const last = all.findLast((one) => one.sequence === sequence && one.fromMs + one.ms < fromMs)
+  return Math.min(BEFORE_EVENT.ms, fromMs - (last === undefined ? 0 : last.fromMs + last.ms))
+}
+
 /** If no operation succeeded, there is no latency to know. */
-function latencyCell(load: EventLoad | null): Cell {
-  return load === null || (load.p99Us === null && load.opsPerSecond > 0) ? UNKNOWN : valueCell(load.p99Us, 'us')
+function latencyCell(load: EventLoad | null, ms: number): Cell {
+  return load === null || (load.p99Us === null && load.opsPerSecond > 0) ? UNKNOWN : p99Cell(load, ms)
 }
 
 function markOf(event: RunEvent): EventMark {

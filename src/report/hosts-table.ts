@@ -2,11 +2,11 @@
 
 import type { RunSummary, StageSummary } from '../criteria/mod.ts'
 import { isCompared } from '../shared/compared-agents.ts'
+import { areTooFew } from '../shared/few-operations.ts'
 import { formatCount } from '../shared/format.ts'
 import { medianOf, sum, totalRate } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
 import type { ChartedPart } from './charts.ts'
-import { areTooFew } from './few-operations.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns, valueCell } from './tables.ts'
 

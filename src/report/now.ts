@@ -34,7 +34,7 @@ export interface PlanNow {
   readonly seconds: number
   /** Why the rates are unknown or zero, and work that they don't show. Often empty or missing. */
   readonly notice?: string
-  /** Of all agents together. `done`: 0..1; null while unknown. `p99Us`: the highest of any agent. */
+  /** Of all agents together. `done`: 0..1; null while unknown. `p99Us`: the highest of any agent; 0 if that has too few operations. */
   readonly totals?: Readonly<Record<'ops' | 'errors' | 'opsPerSecond' | 'mibPerSecond' | 'p99Us', number>> & {
     readonly done: number | null
     readonly secondsLeft: number | null
@@ -45,8 +45,8 @@ export interface PlanNow {
       readonly untimed: readonly string[]
     } | null
   }
-  /** Of all operations in the agents' last reports. Missing if none succeeded. */
-  readonly latency?: { readonly p50Us: number; readonly p99Us: number }
+  /** Of all operations in the agents' last reports. Missing if none succeeded. A percentile is null if they are too few for it. */
+  readonly latency?: { readonly p50Us: number | null; readonly p99Us: number | null }
   /** Running agents that are far below the median, the slowest first. */
   readonly slow?: readonly { readonly name: string; readonly percent: number }[]
   readonly open: OpenStage

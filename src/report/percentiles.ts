@@ -1,9 +1,9 @@
 /** The figures of a measurement that people get to see. Pure. */
 
 import { ofMainLoad, type Reading, readingIn, type StageSummary } from '../criteria/mod.ts'
+import { areTooFew } from '../shared/few-operations.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
-import { areTooFew } from './few-operations.ts'
 
 /** Returns a figure of a measurement, unless it is a percentile that all its runs together have too few operations for. */
 export function tellingReading(

@@ -158,7 +158,7 @@ function mainReadings({ main, headline }: ChartedPart, point: Measurement): Read
   const others = point.metrics.map(({ name }) => name).filter((name) => !isUsual(name))
   const all = [...main, ...others].flatMap((name) => tellingReading(point, name) ?? [])
   return [...new Set([...(headline === undefined ? [] : [headline]), ...all])].filter(
-    (one, at) => at === 0 || !isNothing(one),
+    (one, at) => at === 0 || !isNothing(one, point.results),
   )
 }
 

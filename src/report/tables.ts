@@ -2,6 +2,7 @@
 
 import {
   type Answer,
+  type EventLoad,
   type Figures,
   LISTING_METRICS,
   METRICS,
@@ -13,10 +14,10 @@ import {
   type Unit,
 } from '../criteria/mod.ts'
 import { medianOf } from '../results/mod.ts'
+import { areTooFew } from '../shared/few-operations.ts'
 import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
-import { areTooFew } from './few-operations.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */
@@ -80,9 +81,14 @@ export function isInTables(metric: string): boolean {
   return isUsual(metric) || metric === 'first_byte' || LISTING_METRICS.includes(metric)
 }
 
-/** Tells whether a reading is 0 for a metric where lower is better. A pause of 0 s, or no lost object, isn't worth a column or a figure. */
-export function isNothing({ name, value }: Reading): boolean {
-  return value === 0 && metricOf(name)?.better === 'lower'
+/**
+ * Tells whether a reading is 0 for a metric where lower is better. A pause of 0 s, or no lost object, isn't worth a column or a figure. Nor
+ * is a pause of "0 to 1 s", which nobody saw, unless the iterations (`stages`) ran a command that may have caused one.
+ */
+export function isNothing({ name, value, atLeast = value }: Reading, stages: readonly StageSummary[]): boolean {
+  return (
+    (stages.some(({ actions }) => actions.length > 0) ? value : atLeast) === 0 && metricOf(name)?.better === 'lower'
+  )
 }
 
 /**
@@ -97,7 +103,9 @@ export function resultsTable(
   own: readonly string[] = [],
 ): Table {
   const sources = all.flatMap(sourcesOf)
-  const readings = all.flatMap(({ metrics }) => metrics).filter((one) => !isUsual(one.name) && !isNothing(one))
+  const readings = all.flatMap(({ metrics, stages }) =>
+    metrics.filter((one) => !isUsual(one.name) && !isNothing(one, stages)),
+  )
   const units = new Map(readings.map(({ name, unit }) => [name, unit]))
   const shown = new Set([...units.keys(), ...(sources.some(({ hasListings }) => hasListings) ? LISTING_METRICS : [])])
   const ofOps = [...shown].filter((name) => metricOf(name)?.ofOp !== undefined && !own.includes(name))
@@ -315,15 +323,26 @@ export function firstByteTable(stages: readonly StageSummary[]): Table {
   return { title: FIRST_BYTE_TITLE, columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
 }
 
+/** Returns the cell for the p99 of a load during `ms`. Its figures come from whole rows, which have at least a second. */
+export function p99Cell(load: Pick<EventLoad, 'p99Us' | 'opsPerSecond'> | undefined, ms = 0): Cell {
+  const count = Math.round((load?.opsPerSecond ?? 0) * Math.max(1, ms / 1000))
+  return areTooFew('p99', [{ count }]) ? NONE : valueCell(load?.p99Us, 'us')
+}
+
 /** Returns the table of the commands that ran during a load: when, for how long, and the rate and p99 before each, in its dip, and after it. */
 export function actionsTable(stages: readonly StageSummary[]): Table {
   const hasDips = stages.some(({ actions }) => actions.some(({ dip }) => dip !== undefined))
-  const rows = stages.flatMap(({ name: stage, actions }) =>
+  const rows = stages.flatMap(({ name: stage, actions, seconds }) =>
     actions.map(({ name, on, atMs, ms, reason, before, dip, after }): Row => {
       const command: Cell = reason === '' ? { text: name } : { text: `${name} (failed)`, tone: 'bad' }
       const loads = hasDips ? [before, dip, after] : [before, after]
       const rates = loads.map((load) => valueCell(load?.opsPerSecond, 'ops/s'))
-      const latencies = loads.map((load) => valueCell(load?.p99Us, 'us'))
+      const starts = actions.map((one) => one.atMs)
+      const latencies = [
+        p99Cell(before, atMs - Math.max(0, ...starts.filter((start) => start < atMs))),
+        ...(hasDips ? [p99Cell(dip, dip?.ms)] : []),
+        p99Cell(after, Math.min(1000 * seconds, ...starts.filter((start) => start > atMs)) - atMs),
+      ]
       const times = [atMs, ms].map((time) => valueCell(time / 1000, 's'))
       return { cells: [{ text: stage }, command, { text: on }, ...times, ...rates, ...latencies] }
     }),

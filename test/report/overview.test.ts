@@ -168,12 +168,12 @@ it('a command of `during` has the rate and the p99 before and after it', () => {
   const { perf = [] } = resultOfLoads(10, [{ op: 'get', perSecond: 100, medianUs: 100, bytes: 1 }])
   const samples = perf.map((sample) => ({
     ...sample,
-    ...(sample.second > 4 ? { ops: 10, p99Ns: 9e6 } : { ops: 100, p99Ns: 1e6 }),
+    ...(sample.second > 4 ? { ops: 20, p99Ns: 9e6 } : { ops: 100, p99Ns: 1e6 }),
   }))
   const actions = [{ name: 'snapshot', atMs: 4000, ms: 50, exitCode: 0, reason: '' }]
   const keys = 'duration: 10s, during: [{ at: 4s, name: snapshot, command: "true", on: a }]'
-  const { summary } = stagedRun(keys, [{ perSecond: 46, result: { perf: samples, actions } }])
-  expect(renderTable(summary, { width: 80 })).toMatch(/snapshot .*4.00 s .* 100 +10 +1.00 ms +9.00 ms$/m)
+  const { summary } = stagedRun(keys, [{ perSecond: 52, result: { perf: samples, actions } }])
+  expect(renderTable(summary, { width: 80 })).toMatch(/snapshot .*4.00 s .* 100 +20 +1.00 ms +9.00 ms$/m)
 })
 
 it('the answer of an audit is one line, and its examples are never cut', async () => {

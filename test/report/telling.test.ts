@@ -1,8 +1,11 @@
 /** What tells nothing isn't shown. */
 
 import { describe, expect, it } from 'vitest'
+import { kvCache } from '../../src/criteria/kinds/kv-cache/findings.ts'
 import { shownGrid } from '../../src/report/compare/views/shown-table.ts'
-import { overviewOf, renderTable } from '../../src/report/mod.ts'
+import { shownEvents } from '../../src/report/events.ts'
+import { overviewOf, recordOf, renderTable, shownRecord } from '../../src/report/mod.ts'
+import { actionsTable } from '../../src/report/tables.ts'
 import { measure, type Planted, plant } from '../explanations/model.ts'
 import { Dice } from '../results/figures/generated-loads.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
@@ -16,6 +19,67 @@ it('a p99 needs 100 operations, unless a limit has judged it. summary.json alway
   expect(renderTable(runOf(99))).toMatch(/7.00 ms +- +7.00 ms\n[\s\S]*result\n.*99 ops\/s$/m)
   expect(renderTable(runOf(99, ', expect: { p99_below: 1s }'))).toContain('p99 7.00 ms')
   expect(runOf(99).stages[0]?.ops[0]?.p99Us).toBeGreaterThan(6900)
+})
+
+describe('a p99 of too few operations is left out', () => {
+  const stage = summaryOf(planOf('type: execute'), [gets(100)]).stages[0] ?? expect.fail('no stage')
+  const before = { opsPerSecond: 10, mibPerSecond: 0, p99Us: 7000 }
+  const after = before
+
+  it("of a record's steps, unless a limit has judged it. Its JSON has it", () => {
+    const recordWith = (limit: string) => {
+      const plan = planOf(`type: execute, steps: { concurrency: [1, 2] }, expect: { ${limit} }`)
+      const summary = summaryOf(plan, [gets(99, 7), gets(100, 7)])
+      return recordOf([{ name: 'plan', outline: summary.outline, summary, folder: null, reason: '' }])
+    }
+    const columnWith = (limit: string) => {
+      const { columns = [], rows = [] } = shownRecord(recordWith(limit)).curves[0] ?? {}
+      return rows.map(({ cells }) => cells[columns.findIndex(({ title }) => title === 'p99')]?.text)
+    }
+
+    expect(columnWith('max_below: 1s')).toEqual(['-', '7.00 ms'])
+    expect(columnWith('p99_below: 1s')).toEqual(['7.00 ms', '7.00 ms'])
+    expect(recordWith('max_below: 1s').runs[0]?.steps[0]?.figures.p99).toBeGreaterThan(6900)
+  })
+
+  it('of the table of events', () => {
+    const times = { sequence: 1, at: 0, fromMs: 10_000, ms: 9900, isOpen: false }
+    const event = { ...times, agents: [], agentCount: 0, before, during: after }
+    const { rows } = shownEvents([{ ...event, kinds: ['slow'] }], { agents: 1 }).table
+    expect(rows[0]?.cells.slice(-2).map(({ text }) => text)).toEqual(['7.00 ms', '-'])
+  })
+
+  it('of the table of commands', () => {
+    const action = { name: 'restart', on: 'a', atMs: 10_000, ms: 5, exitCode: 0, reason: '', before, after }
+    const { rows } = actionsTable([{ ...stage, seconds: 19.9, actions: [action] }])
+    expect(rows[0]?.cells.slice(-2).map(({ text }) => text)).toEqual(['7.00 ms', '-'])
+  })
+
+  it('of the sentence about the prefixes of a KV cache', () => {
+    const sentenceOf = (count: number) => {
+      const shares = { hitShare: 1, memoryHitShare: 0, storageHitShare: 1 }
+      const prefixes = { count, p50Us: 1000, p99Us: 7000, maxUs: 7000 }
+      return kvCache.metrics.prefix_load.sentences([
+        { ...stage, kvCache: { requests: 1, blocks: 1, ...shares, prefixes } },
+      ])[0]
+    }
+    expect(sentenceOf(100)).toMatch(/1.00 ms \(p50\), 7.00 ms \(p99\)$/)
+    expect(sentenceOf(99)).toMatch(/1.00 ms \(p50\)$/)
+  })
+})
+
+it('a pause that only a stalled agent makes possible is shown if a limit asks for it, with the reason', () => {
+  const shownWith = (keys: string): string => {
+    const stalls = [{ op: 'get', fromMs: 3000, ms: 1100 }] as const
+    const { summary } = stagedRun(`duration: 10s${keys}`, [{ perSecond: 500, result: { pauses: [], stalls } }])
+    expect(summary.answers[0]?.metrics).toContainEqual(
+      expect.objectContaining({ name: 'pause', atLeast: 0, value: 1.1 }),
+    )
+    return JSON.stringify([overviewOf(summary), renderTable(summary)])
+  }
+
+  expect(shownWith('')).not.toContain('0 to 1.1 s')
+  expect(shownWith(', expect: { pause_below: 1s }')).toMatch(/0 to 1.1 s[^"]*starved of CPU/)
 })
 
 it('a comparison gives no change that is within chance', () => {

@@ -16,6 +16,7 @@ import {
 } from '../../barrier/mod.ts'
 import type { IterationOutline, Outline, StageOutline } from '../../criteria/mod.ts'
 import { skippedIn } from '../../results/mod.ts'
+import { areTooFew } from '../../shared/few-operations.ts'
 import {
   formatBytes,
   formatCount,
@@ -346,9 +347,14 @@ const OVERTIME_SECONDS = 3
 /** An agent is named if its reports show no new work for this long. */
 const STILL_SECONDS = 10
 
+/** Returns the p99 of an agent's last second, or 0 if that has too few operations. */
+export function tellingP99Ns({ p99Ns, opsPerSecond }: StageProgress): number {
+  return areTooFew('p99', [{ count: Math.round(opsPerSecond) }]) ? 0 : p99Ns
+}
+
 /** Totals over the agents in the running stage. */
 export interface Totals extends Pick<StageProgress, 'ops' | 'bytes' | 'errors' | 'opsPerSecond' | 'bytesPerSecond'> {
-  /** Highest p99 of any agent over its last interval, because percentiles can't be added up. */
+  /** Highest p99 of any agent over its last interval, because percentiles can't be added up. 0 if that agent has too few operations. */
   readonly p99NsMax: number
   /** "1,234 errors (2.1 %): does not exist (ENOENT)"; empty if there are none. */
   readonly failures: string
@@ -372,13 +378,14 @@ export interface Totals extends Pick<StageProgress, 'ops' | 'bytes' | 'errors' |
  */
 export function totalsOf(view: PlanView, now: number): Totals {
   const { ops, bytes, errors } = countsOf(view.agents)
-  let [opsPerSecond, bytesPerSecond, p99NsMax] = [0, 0, 0]
+  let [opsPerSecond, bytesPerSecond] = [0, 0]
+  let slowest: StageProgress | undefined
   for (const { progress, state, heardAt = now } of view.agents) {
     if (progress === null) continue
     if (state === 'working' && now - heardAt < silentAfterMs(view.agents)) {
       opsPerSecond += progress.opsPerSecond
       bytesPerSecond += progress.bytesPerSecond
-      p99NsMax = Math.max(p99NsMax, progress.p99Ns)
+      if (progress.p99Ns > (slowest?.p99Ns ?? 0)) slowest = progress
     }
   }
   const elapsed = loadSeconds(view, now)
@@ -394,7 +401,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
     errors,
     opsPerSecond,
     bytesPerSecond,
-    p99NsMax,
+    p99NsMax: slowest === undefined ? 0 : tellingP99Ns(slowest),
     failures: describeErrors(view, ops, errors),
     silence: describeSilence(view, now),
     pause: describePause(view, now) || describeStandstill(view),

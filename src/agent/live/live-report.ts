@@ -16,10 +16,12 @@ import {
   type Trouble,
 } from '../../report/mod.ts'
 import { KILLED } from '../../shared/deeds.ts'
+import { areTooFew } from '../../shared/few-operations.ts'
 import { compareNames } from '../../shared/names.ts'
+import { sum } from '../../shared/numbers.ts'
 import { now as clock } from '../../shared/system/clock.ts'
 import { percentileOf } from '../../work/results/fine-histogram.ts'
-import { type AgentView, doneShare, timeShare, totalsOf } from '../control/progress.ts'
+import { type AgentView, doneShare, tellingP99Ns, timeShare, totalsOf } from '../control/progress.ts'
 import type { Documents } from './hub.ts'
 import { ALL } from './live-samples.ts'
 import type { MissedEditions } from './missed-editions.ts'
@@ -103,6 +105,10 @@ export function planNow(
   const awaited = agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name)
   const known = live.samples.counts()
   const latencies = live.samples.lastLatencies(awaited)
+  const latencyAt = (percent: number): number | null =>
+    latencies === undefined || areTooFew(`p${percent}`, [{ count: sum(latencies.counts) }])
+      ? null
+      : percentileOf(latencies, percent) / 1000
 
   const { series, machines, events, trends, missing } = live.course({
     planned: stage,
@@ -129,9 +135,7 @@ export function planNow(
       mibPerSecond: bytesPerSecond / 2 ** 20,
       p99Us: p99NsMax / 1000,
     },
-    ...(latencies && {
-      latency: { p50Us: percentileOf(latencies, 50) / 1000, p99Us: percentileOf(latencies, 99) / 1000 },
-    }),
+    ...(latencies && { latency: { p50Us: latencyAt(50), p99Us: latencyAt(99) } }),
     slow,
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, byTime, byName.get(agent.name))) },
     lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt), killed)),
@@ -198,8 +202,8 @@ function laneOf(
 function openAgent(agent: AgentView, byTime: number | null, trouble: Trouble | undefined): OpenAgent {
   const { name, state, progress } = agent
   if (progress === null) return { name, state, progress: null, ...(trouble && { trouble }) }
-  const { ops, errors, opsPerSecond, bytesPerSecond, p99Ns, failure = '' } = progress
-  const rates = { opsPerSecond, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: p99Ns / 1000 }
+  const { ops, errors, opsPerSecond, bytesPerSecond, failure = '' } = progress
+  const rates = { opsPerSecond, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: tellingP99Ns(progress) / 1000 }
   return {
     name,
     state,

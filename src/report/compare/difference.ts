@@ -1,7 +1,7 @@
 /** The one place that decides whether a figure is better, worse or the same in one set of runs as in another: for rows, trends and `--fail-above`. Pure. */
 
 import { metricOf } from '../../criteria/mod.ts'
-import { areTooFew } from '../few-operations.ts'
+import { areTooFew } from '../../shared/few-operations.ts'
 import {
   type Estimate,
   estimateOf,

@@ -1,12 +1,12 @@
 /** The figures of each target and block size of a line with several, and which targets are clearly slower. Pure. */
 
 import { metricOf, type StageSummary } from '../../criteria/mod.ts'
+import { areTooFew } from '../../shared/few-operations.ts'
 import { formatMeasured } from '../../shared/format.ts'
 import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
 import { parseSize } from '../../shared/quantities.ts'
 import { countsInTotals } from '../../work/operations.ts'
-import { areTooFew } from '../few-operations.ts'
 import type { TonedText } from '../shown.ts'
 
 /** A target is clearly slower below this share of the others' rate. Drives of one model differ by about a tenth. */

@@ -1,9 +1,9 @@
 /** A bar for each agent and measured stage, the slowest first, to find the one that holds the others back. */
 
 import { isCompared } from '../../shared/compared-agents.ts'
+import { areTooFew } from '../../shared/few-operations.ts'
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import { medianOf, totalRate } from '../../shared/numbers.ts'
-import { areTooFew } from '../few-operations.ts'
 import type { ReportData, ReportStage } from '../types.ts'
 import { pictureButton } from './charts/picture.ts'
 import { type Child, h, muted, percent, section } from './dom.ts'

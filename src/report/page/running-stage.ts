@@ -118,6 +118,7 @@ function sentence({ plan, leader, node }: RunNow, report: ReportData | null): st
 function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origin }: ReportData): Child {
   if (totals === undefined) return null
   const { done, errors } = totals
+  const { p50Us, p99Us } = latency ?? {}
   // More than seven digits don't fit.
   const total = (value: number) => (value < 1e7 ? formatCount(value) : formatShort(value))
   const working = open.agents.filter(({ state }) => state === 'working')
@@ -130,9 +131,7 @@ function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origi
   const figures = [
     figure('IOPS', isUnknown ? '–' : formatRate(totals.opsPerSecond), `${total(totals.ops)} in this stage`),
     figure('Throughput', isUnknown || !hasBytes ? '–' : formatThroughput(totals.mibPerSecond)),
-    latency === undefined
-      ? figure('p99', '–')
-      : figure('p99', formatMicroseconds(latency.p99Us), `p50 ${formatMicroseconds(latency.p50Us)}`),
+    figure('p99', p99Us ? formatMicroseconds(p99Us) : '–', p50Us ? `p50 ${formatMicroseconds(p50Us)}` : ''),
     figure('Errors', total(errors), '', errors > 0),
     figure('Elapsed', timeOf(seconds), `since ${clockTimeOf(origin, now)}`),
     remaining(totals, now),

@@ -1,5 +1,6 @@
 /** The results, and tables with their details: by stage and operation, by agent, and how the stages went. */
 
+import { areTooFew } from '../../shared/few-operations.ts'
 import {
   formatBytes,
   formatCount,
@@ -11,7 +12,6 @@ import {
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { skewText } from '../../shared/start-skew.ts'
-import { areTooFew } from '../few-operations.ts'
 import type { AgentFigures, OpFigures, ReportData, ReportStage } from '../types.ts'
 import { h, muted, section } from './dom.ts'
 import { resultsPart } from './results.ts'

@@ -1,7 +1,7 @@
 /** The part of the run that the reader has zoomed to. All charts over time share it, and a bar at the bottom has its figures. */
 
+import { areTooFew } from '../../shared/few-operations.ts'
 import { formatCount, formatMicroseconds, formatRate, formatSeconds, formatThroughput } from '../../shared/format.ts'
-import { areTooFew } from '../few-operations.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import { figuresIn, type PeriodFigures, stagesIn, widened } from './charts/intervals.ts'
 import { describePeriod, type Period, windowOf } from './clock.ts'

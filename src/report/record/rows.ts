@@ -16,6 +16,7 @@ import {
 } from '../../criteria/mod.ts'
 import { type JudgedRow, type JudgedStep, type Requirement, requirementsOf } from '../../results/mod.ts'
 import { formatCount } from '../../shared/format.ts'
+import { tellingReading } from '../percentiles.ts'
 import type { RecordRow, RecordStep } from './types.ts'
 
 /** The figures of each step of a curve. */
@@ -74,6 +75,7 @@ function measuredIn(check: Check, leftOut: Partial<LimitValues> = {}): string {
 export function describeStep(stage: StageOutline, { point, limits }: JudgedStep): RecordStep {
   const settings = point.steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
   const readings = STEP_METRICS.flatMap((name) => readingIn(point.metrics, name) ?? [])
+  const isJudged = requirementsOf(stage).some(({ limit }) => limit?.metric === 'p99')
 
   const described = requirementsOf(stage).flatMap((requirement) => {
     const judged = limits.get(requirement.name)
@@ -88,6 +90,7 @@ export function describeStep(stage: StageOutline, { point, limits }: JudgedStep)
     step: point.part === stage.name ? settings : `${point.part}: ${settings}`,
     isChosen: point.isChosen,
     figures: Object.fromEntries(readings.map(({ name, value }) => [name, value])),
+    hasFewOps: !isJudged && tellingReading(point, 'p99') === undefined,
     limits: described,
   }
 }

@@ -117,8 +117,8 @@ function tablesOfSteps(all: readonly RecordStep[], run: string): Table[] {
   })
 }
 
-function figureCell({ figures }: RecordStep, metric: string): TonedText {
-  const value = figures[metric]
+function figureCell({ figures, hasFewOps }: RecordStep, metric: string): TonedText {
+  const value = hasFewOps && metric === 'p99' ? undefined : figures[metric]
   return { text: value === undefined ? '-' : formatMeasured(value, metricOf(metric)?.unit ?? 'count') }
 }
 

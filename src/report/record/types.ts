@@ -48,6 +48,8 @@ export interface RecordStep {
   readonly isChosen: boolean
   /** By the name of the metric, in its unit. */
   readonly figures: Readonly<Record<string, number>>
+  /** The step has too few operations for a p99, and no limit has judged that. Views for people leave it out. */
+  readonly hasFewOps: boolean
   /** The limits that each step must meet. */
   readonly limits: readonly Pick<RecordRow, 'check' | 'limit' | 'measured' | 'result'>[]
 }

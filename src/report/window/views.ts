@@ -1,10 +1,10 @@
 /** The figures of windows as text for a terminal, and as CSV. Pure. */
 
 import { isLarge } from '../../criteria/mod.ts'
+import { areTooFew } from '../../shared/few-operations.ts'
 import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import { RANKS } from '../../work/results/rate-range.ts'
 import type { Line } from '../../work/results/row-lines.ts'
-import { areTooFew } from '../few-operations.ts'
 import { machineCsvColumns } from '../machines/columns.ts'
 import { briefColumns, cellOf, headOf } from '../machines/shown.ts'
 import { machineTableLines } from '../machines/table-lines.ts'

@@ -10,7 +10,6 @@
  */
 
 import {
-  type AnswerPoint,
   type Cause,
   type Check,
   causeOf,
@@ -47,7 +46,7 @@ export interface JudgedRow extends Requirement, Omit<Judged, 'result'> {
 }
 
 export interface JudgedStep {
-  readonly point: AnswerPoint
+  readonly point: RecordedStep
   /** The limits that apply to each step, by the names of their checks. None in a search. */
   readonly limits: ReadonlyMap<string, Judged>
 }

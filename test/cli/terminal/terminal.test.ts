@@ -75,6 +75,16 @@ function block(width: number, changes: Partial<PlanView> = {}, color = false): s
 }
 
 describe('the live block', () => {
+  it('has no p99 if the slowest agent has too few operations for one', () => {
+    const figuresAt = (opsPerSecond: number): string | undefined => {
+      const { progress, ...slow } = agent('beta')
+      const agents = [agent('alpha'), { ...slow, progress: progress && { ...progress, opsPerSecond, p99Ns: 9e6 } }]
+      return block(80, { agents })[1]
+    }
+    expect(figuresAt(100)).toMatch(/p99 9.00 ms$/)
+    expect(figuresAt(99)).toMatch(/p99 -$/)
+  })
+
   it('shows stage, progress, time left, rate, throughput, p99, agents and leader', () => {
     expect(block(80)).toEqual([
       `stage 2 of 2  read  ${'█'.repeat(14)}${'░'.repeat(20)}  40%  4.00 s, 6.00 s left`,

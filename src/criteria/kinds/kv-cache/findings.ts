@@ -1,6 +1,7 @@
 /** Findings of a replay whose log is a trace of a KV cache: its hits, and the times to load a prefix. Pure. */
 
 import { z } from 'zod'
+import { areTooFew } from '../../../shared/few-operations.ts'
 import { formatGibibytes, formatMicroseconds, formatShare, plural } from '../../../shared/format.ts'
 import { sum, sumOfCounts } from '../../../shared/numbers.ts'
 import { decodeHistogram, valueAtPercentile } from '../../../work/results/histogram.ts'
@@ -86,7 +87,6 @@ function ofPrefixes([first]: readonly KvCacheStage[]): string[] {
   if (first?.kvCache === undefined || first.kvCache.prefixes.count === 0) return []
   const { count, p50Us, p99Us } = first.kvCache.prefixes
   const mean = formatGibibytes((first.ops.find(({ op }) => op === 'get')?.bytes ?? 0) / count)
-  return [
-    `a prefix of ${mean} on average loads in ${formatMicroseconds(p50Us)} (p50), ${formatMicroseconds(p99Us)} (p99)`,
-  ]
+  const tail = areTooFew('p99', [{ count }]) ? '' : `, ${formatMicroseconds(p99Us)} (p99)`
+  return [`a prefix of ${mean} on average loads in ${formatMicroseconds(p50Us)}${count > 1 ? ' (p50)' : ''}${tail}`]
 }

@@ -1,7 +1,7 @@
 /** Finds the same phase in all runs, also if it has another name in some. Pure. */
 
 import { type Load, loadFrom } from '../../../criteria/mod.ts'
-import { areTooFew } from '../../few-operations.ts'
+import { areTooFew } from '../../../shared/few-operations.ts'
 import { keyOf } from '../../study/points.ts'
 import { sweepsOf } from '../../study/sweeps.ts'
 import type { Sweep } from '../../study/types.ts'

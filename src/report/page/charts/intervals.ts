@@ -1,5 +1,6 @@
 /** The intervals of a stage's series: where they are, and what all operations in some of them add up to. Pure. */
 
+import { areTooFew } from '../../../shared/few-operations.ts'
 import { histogramInText } from '../../../work/results/fine-histogram.ts'
 import { isTimed, WorkSum } from '../../../work/results/work-sum.ts'
 import type { AgentSeries, LoadSeries, StageSeries } from '../../types.ts'
@@ -39,6 +40,19 @@ export function valuesAtEdges<Value = number>(
   return stages.flatMap((stage) => {
     const values = valuesIn(stage)
     return values === undefined ? edgesOf(stage).map(() => null) : [...values, values.at(-1) ?? null, null]
+  })
+}
+
+/** Returns one figure of a line for each interval of its stage. A percentile is null in an interval with too few operations. */
+export function tellingValues(
+  { ends }: StageSeries,
+  line: AgentSeries,
+  measure: Measure,
+): (number | null)[] | undefined {
+  const metric = measure.replace(/Us$/, '')
+  return line[measure]?.map((value, at) => {
+    const ops = (line.opsPerSecond[at] ?? 0) * ((ends[at] ?? 0) - (ends[at - 1] ?? 0))
+    return areTooFew(metric, [{ count: Math.round(ops) + (line.errors[at] ?? 0) }]) ? null : value
   })
 }
 

@@ -10,9 +10,20 @@ import { cell, detailsTable } from '../table.ts'
 import { buttons, dropDown, folded } from '../view.ts'
 import { zoomOf } from '../zoom.ts'
 import type { ChartLine } from './chart.ts'
-import type { Measure } from './intervals.ts'
+import { type Measure, tellingValues } from './intervals.ts'
 import { upperLimitsNote } from './run-charts.ts'
-import { agentLines, agentsIn, frameOf, isMeasured, loadLines, measuredEdges, totalLine } from './series-lines.ts'
+import {
+  agentLines,
+  agentsIn,
+  frameOf,
+  isMeasured,
+  loadLines,
+  measuredEdges,
+  type SeriesLine,
+  tellingLatency,
+  totalLine,
+  withReason,
+} from './series-lines.ts'
 import { type TimeSpec, timeChart } from './time-chart.ts'
 
 type Lines = Pick<TimeSpec, 'lines' | 'title' | 'total'>
@@ -52,9 +63,10 @@ function overTime(data: ReportData): Child {
   const [series, stageControl] = chosenSeries(data)
   const [measure, measureControl] = dropDown('series-measure', 'Show', MEASURE_NAMES, 'opsPerSecond')
   const [view, viewControl] = buttons('Throughput of agents', VIEWS, isMany ? 'total' : 'stacked')
-  const percentiles = PERCENTILES.filter(([name]) => name !== 'max' || data.heatMap !== undefined)
-  const [percentile, percentileControl] = dropDown('series-latency', 'Latency', percentiles, 'p99')
+  const percentiles = PERCENTILES.filter(([name]) => name !== 'max' || series.some(({ total }) => total.maxUs))
   const [spread, spreadControl] = buttons('Latency of agents', SPREADS, isMany ? 'total' : 'each')
+  const usual = tellingLatency(series, spreadLines(series, 'p99Us', spread))
+  const [percentile, percentileControl] = dropDown('series-latency', 'Latency', percentiles, usual)
   const frame = frameOf(series, data)
   const rates = { ...frame, ...rateAxis(measure) }
   const times = { ...frame, ...LATENCY_AXIS, titleY: 'Latency, log scale', logarithmic: true }
@@ -124,14 +136,21 @@ export function focusChart(data: ReportData, { sequence, measure, limit }: Focus
   const series = data.series.filter((one) => one.sequence === sequence)
   const spec =
     measure === 'p50Us' || measure === 'p99Us'
-      ? { ...latencyLines(series, measure === 'p50Us' ? 'p50' : 'p99', 'total'), ...LATENCY_AXIS }
+      ? { ...limitedLatency(series, measure === 'p50Us' ? 'p50' : 'p99'), ...LATENCY_AXIS }
       : { ...rateLines(series, measure, 'total'), ...rateAxis(measure) }
   const title = `${stageName(data, sequence)}: ${spec.title}`
   const frame = frameOf(series, { ...data, leaders: [] })
   return timeChart(`${sequence} ${title}`, data, { ...frame, ...spec, ...(limit && { limit }), title })
 }
 
-function totalAndLoads(series: readonly StageSeries[], measure: Measure): ChartLine[] {
+/** The intervals that broke a limit may be those with too few operations. The maximum shows them. */
+function limitedLatency(series: readonly StageSeries[], name: 'p50' | 'p99'): Lines {
+  const { title, lines } = latencyLines(series, name, 'total')
+  const hasGaps = totalLine(series, `${name}Us`, name).withheld > 0
+  return { title, lines: hasGaps ? [totalLine(series, 'maxUs', 'max', lines.length), ...lines] : lines }
+}
+
+function totalAndLoads(series: readonly StageSeries[], measure: Measure): SeriesLine[] {
   return [totalLine(series, measure, 'Total'), ...loadLines(series, measure)]
 }
 
@@ -157,21 +176,30 @@ function stacked(lines: readonly ChartLine[]): ChartLine[] {
   return stack.reverse()
 }
 
-function latencyLines(series: readonly StageSeries[], name: 'p50' | 'p99' | 'max', spread: string): Lines {
-  if (spread === 'total') return { title: `${name} latency, all agents`, lines: totalAndLoads(series, `${name}Us`) }
+function spreadLines(series: readonly StageSeries[], measure: Measure, spread: string): SeriesLine[] {
+  return spread === 'total' ? totalAndLoads(series, measure) : agentLines(series, measure)
+}
 
-  const lines = agentLines(series, `${name}Us`)
-  if (spread === 'each') return { title: `${name} latency, by agent`, lines }
+function latencyLines(series: readonly StageSeries[], name: 'p50' | 'p99' | 'max', spread: string): Lines {
+  const lines = spreadLines(series, `${name}Us`, spread)
+  const titleOf = (whose: string): string => withReason(`${name} latency, ${whose}`, lines)
+  if (spread !== 'highest') return { title: titleOf(spread === 'total' ? 'all agents' : 'by agent'), lines }
 
   const values = (lines[0]?.values ?? []).map((_, at) => Math.max(...lines.map((line) => line.values[at] ?? 0)) || null)
-  return { title: `${name} latency, worst agent`, lines: [{ label: `worst ${name}`, index: 0, values }] }
+  return { title: titleOf('worst agent'), lines: [{ label: `worst ${name}`, index: 0, values }] }
 }
 
 function seriesTable(data: ReportData): Child {
-  const rows = data.series.flatMap(({ sequence, total, loads = [], agents }) => {
+  const rows = data.series.flatMap((stage) => {
+    const { sequence, total, loads = [], agents } = stage
     const parts = loads.map((load) => ({ ...load, name: `all agents: ${load.name}` }))
     const together = agents.length > 1 || parts.length > 0 ? [{ ...total, name: 'all agents' }, ...parts] : []
-    return [...together, ...agents].map((line) => ({ sequence, ...line }))
+    return [...together, ...agents].map((line) => ({
+      sequence,
+      ...line,
+      p50Us: tellingValues(stage, line, 'p50Us') ?? [],
+      p99Us: tellingValues(stage, line, 'p99Us') ?? [],
+    }))
   })
   const mean = (values: readonly number[]) => cell(sum(values) / values.length, formatRate)
   const worst = (us: readonly (number | null)[]) => cell(Math.max(...us.map(Number)) || null, formatMicroseconds)

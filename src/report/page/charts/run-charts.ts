@@ -5,7 +5,15 @@ import { sum } from '../../../shared/numbers.ts'
 import type { ReportData, StageSeries } from '../../types.ts'
 import { type Child, h, muted } from '../dom.ts'
 import type { Measure } from './intervals.ts'
-import { frameOf, isMeasured, linesApart, measuredEdges, totalLine } from './series-lines.ts'
+import {
+  frameOf,
+  isMeasured,
+  linesApart,
+  measuredEdges,
+  tellingLatency,
+  totalLine,
+  withReason,
+} from './series-lines.ts'
 import { type TimeSpec, timeChart } from './time-chart.ts'
 
 /** CSS pixels. The charts share the first screen with the events, or with a thousand hosts. */
@@ -76,12 +84,14 @@ function rateLines(
 }
 
 function latencyLines(data: ReportData, stages: readonly StageSeries[]): Pick<TimeSpec, 'title' | 'lines'> {
-  if (hasSeveralLoads(stages)) return { title: 'p99 latency', lines: linesApart(stages, 'p99Us', data) }
+  if (hasSeveralLoads(stages)) {
+    const p99 = linesApart(stages, 'p99Us', data)
+    const name = tellingLatency(stages, p99)
+    return { title: withReason(`${name} latency`, p99), lines: linesApart(stages, `${name}Us`, data) }
+  }
 
   // Later lines are drawn over earlier ones. Results up to format 9 have no maximum.
   const highest = stages.some(({ total }) => total.maxUs) ? [totalLine(stages, 'maxUs', 'max', 1)] : []
-  return {
-    title: 'Latency',
-    lines: [...highest, totalLine(stages, 'p99Us', 'p99'), totalLine(stages, 'p50Us', 'p50', 2)],
-  }
+  const lines = [...highest, totalLine(stages, 'p99Us', 'p99'), totalLine(stages, 'p50Us', 'p50', 2)]
+  return { title: withReason('Latency', lines), lines }
 }

@@ -1,12 +1,12 @@
 /** Turns the series of some stages into the lines of a chart over time, and into what all such charts have: marks and an x axis. */
 
 import type { EventMark } from '../../shown.ts'
-import type { LoadSeries, ReportData, StageSeries } from '../../types.ts'
+import type { AgentSeries, LoadSeries, ReportData, StageSeries } from '../../types.ts'
 import { stageName } from '../stages.ts'
 import { compare } from '../table.ts'
 import type { ChartLine } from './chart.ts'
 import type { Landmark, Shade } from './chart-marks.ts'
-import { edgesOf, type Measure, placeOfEvent, valuesAtEdges } from './intervals.ts'
+import { edgesOf, type Measure, placeOfEvent, tellingValues, valuesAtEdges } from './intervals.ts'
 import { listedLoads } from './listed-loads.ts'
 import type { TimeSpec } from './time-chart.ts'
 
@@ -39,18 +39,49 @@ export function measuredEdges(stages: readonly StageSeries[], data: ReportData):
   return stages.flatMap((stage) => new Array<boolean>(edgesOf(stage).length).fill(isMeasured(stage, data)))
 }
 
+export interface SeriesLine extends ChartLine {
+  /** The share of its values that are left out, because their intervals have too few operations. */
+  readonly withheld: number
+}
+
+function valuesOf(
+  stages: readonly StageSeries[],
+  measure: Measure,
+  lineIn: (stage: StageSeries) => AgentSeries | undefined,
+): Pick<SeriesLine, 'values' | 'withheld'> {
+  const all = valuesAtEdges(stages, (stage) => lineIn(stage)?.[measure])
+  const values = valuesAtEdges(stages, (stage) => {
+    const line = lineIn(stage)
+    return line && tellingValues(stage, line, measure)
+  })
+  return { values, withheld: 1 - values.filter(Boolean).length / all.filter(Boolean).length || 0 }
+}
+
+/** Chooses the latency that a chart shows instead of these p99 lines, if one of them is mostly missing. Results up to format 9 have no maximum. */
+export function tellingLatency(stages: readonly StageSeries[], p99: readonly SeriesLine[]): 'p99' | 'max' | 'p50' {
+  if (p99.every(({ withheld }) => withheld < 0.5)) return 'p99'
+  return stages.some(({ total }) => total.maxUs) ? 'max' : 'p50'
+}
+
+/** Adds to the title of a chart why these lines have gaps, if they have any. */
+export function withReason(title: string, lines: readonly SeriesLine[]): string {
+  return lines.some(({ withheld }) => withheld > 0)
+    ? `${title} (percentiles of too few operations are left out)`
+    : title
+}
+
 /** Returns the line of all agents and loads together. `index` chooses its colour. */
-export function totalLine(stages: readonly StageSeries[], measure: Measure, label: string, index = 0): ChartLine {
-  return { label, index, values: valuesAtEdges(stages, ({ total }) => total[measure]) }
+export function totalLine(stages: readonly StageSeries[], measure: Measure, label: string, index = 0): SeriesLine {
+  return { label, index, ...valuesOf(stages, measure, ({ total }) => total) }
 }
 
 /** Returns a line for each load of the stages that have several. The first colour is left to the total. */
-export function loadLines(stages: readonly StageSeries[], measure: Measure): ChartLine[] {
+export function loadLines(stages: readonly StageSeries[], measure: Measure): SeriesLine[] {
   const names = new Set(stages.flatMap(({ loads = [] }) => loads.map(({ name }) => name)))
   return [...names].slice(0, LOADS_MAX).map((label, at) => ({
     label,
     index: at + 1,
-    values: valuesAtEdges(stages, ({ loads }) => loads?.find(({ name }) => name === label)?.[measure]),
+    ...valuesOf(stages, measure, ({ loads }) => loads?.find(({ name }) => name === label)),
   }))
 }
 
@@ -58,7 +89,7 @@ export function loadLines(stages: readonly StageSeries[], measure: Measure): Cha
  * Returns a line for each load, and none that blends loads. A stage with one load is named after its operations, so a load has the same line
  * alone and beside a neighbour. A stage that would bring too many names has one line for all its operations.
  */
-export function linesApart(stages: readonly StageSeries[], measure: Measure, data: ReportData): ChartLine[] {
+export function linesApart(stages: readonly StageSeries[], measure: Measure, data: ReportData): SeriesLine[] {
   const names = new Set<string>()
   const linesOf = new Map<StageSeries, readonly LoadSeries[]>()
   for (const stage of stages) {
@@ -72,7 +103,7 @@ export function linesApart(stages: readonly StageSeries[], measure: Measure, dat
   return [...names].map((label, index) => ({
     label,
     index,
-    values: valuesAtEdges(stages, (stage) => linesOf.get(stage)?.find(({ name }) => name === label)?.[measure]),
+    ...valuesOf(stages, measure, (stage) => linesOf.get(stage)?.find(({ name }) => name === label)),
   }))
 }
 
@@ -83,12 +114,12 @@ function operationsOf({ sequence }: StageSeries, { stages }: ReportData): string
 }
 
 /** Returns a line for each agent. */
-export function agentLines(stages: readonly StageSeries[], measure: Measure): ChartLine[] {
+export function agentLines(stages: readonly StageSeries[], measure: Measure): SeriesLine[] {
   const byName = new Map(stages.map((stage) => [stage, new Map(stage.agents.map((agent) => [agent.name, agent]))]))
   return agentsIn(stages).map((label, index) => ({
     label,
     index,
-    values: valuesAtEdges(stages, (stage) => byName.get(stage)?.get(label)?.[measure]),
+    ...valuesOf(stages, measure, (stage) => byName.get(stage)?.get(label)),
   }))
 }
 

@@ -23,7 +23,7 @@ export interface Tally extends SummedWork {
 }
 
 /** The load before an event is that of the last 30 s, and of at least 8 rows. Very short rows reach the 32 that are remembered. */
-const BEFORE = { ms: 30_000, rowsMin: 8, rowsMax: 32 }
+export const BEFORE_EVENT = { ms: 30_000, rowsMin: 8, rowsMax: 32 }
 /** Timers fire a little late. A row still lies within a time if it sticks out by this much, ms. */
 const JITTER_MS = 50
 /** An event without a whole row gets the load of the rows around it, if these are at most this much longer than it, ms. */
@@ -56,7 +56,7 @@ export class RecentTallies {
   readonly #all: Tally[] = []
 
   add(tally: Tally): void {
-    if (this.#all.push(tally) > BEFORE.rowsMax + 2) this.#all.shift()
+    if (this.#all.push(tally) > BEFORE_EVENT.rowsMax + 2) this.#all.shift()
   }
 
   /** Returns the tally at the start of the last `rows` rows; that at the end of the last row for 0. */
@@ -66,8 +66,8 @@ export class RecentTallies {
 
   /** Returns the tally at which the time begins that stands for the load before the last row. */
   get before(): Tally | undefined {
-    const untilMs = (this.back(1)?.atMs ?? 0) - BEFORE.ms + JITTER_MS
-    let at = Math.max(0, this.#all.length - 2 - BEFORE.rowsMin)
+    const untilMs = (this.back(1)?.atMs ?? 0) - BEFORE_EVENT.ms + JITTER_MS
+    let at = Math.max(0, this.#all.length - 2 - BEFORE_EVENT.rowsMin)
     while (at > 0 && (this.#all[at] as Tally).atMs > untilMs) at--
     return this.#all[at]
   }

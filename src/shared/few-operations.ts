@@ -1,6 +1,6 @@
 /** A percentile needs enough operations: the p99 of 40 is only their maximum. Views for people leave it out, and files keep it. Pure. */
 
-import { sum } from '../shared/numbers.ts'
+import { sum } from './numbers.ts'
 
 interface Counted {
   readonly count: number
