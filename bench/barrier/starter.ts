@@ -1,5 +1,5 @@
 /**
- * A thread that waits for the start of a stage like a lane of the engine (`waitFor` in src/io/thread-lanes.ts), records
+ * A thread that waits for the start of a stage like a lane of the engine (`blockUntil` in src/io/lanes/drivers.ts), records
  * when it starts, and then does nothing. As with a lane, it sends no message: the main thread checks later.
  */
 

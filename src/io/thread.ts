@@ -1,23 +1,22 @@
 /** Entry point of the engine's threads. They run lanes, and the tasks that may block on a mount. */
 
-import './thread-lanes.ts'
+import module from 'node:module'
 import { parentPort } from 'node:worker_threads'
-import { causeCodeOf, codeOf, messageOf } from '../shared/io-errors.ts'
 import { TASKS } from './engine/tasks/task-table.ts'
-import type { FromThread, ToThread } from './lanes/jobs.ts'
+import type { EngineLine, ThreadCalls } from './lanes/jobs.ts'
 import { takeParentClock } from './system/thread-clock.ts'
+import { type Calls, ThreadLine } from './system/thread-line.ts'
+import { runJob, stopJob } from './thread-lanes.ts'
 
+if (parentPort === null) throw new Error('Only a worker thread can import this file')
 takeParentClock()
+// Later threads use the code that the first one has compiled.
+if ('flushCompileCache' in module) module.flushCompileCache()
 
-parentPort?.on('message', async (message: ToThread) => {
-  if (message.kind !== 'task') return
-  const task = TASKS[message.name as keyof typeof TASKS] as (...args: readonly unknown[]) => unknown
-  const send = (answer: FromThread): void => parentPort?.postMessage(answer)
-  try {
-    send({ kind: 'answer', value: await task(...message.args) })
-  } catch (error) {
-    const { cause } = error as Error
-    const inner = cause instanceof Error && { cause: { code: causeCodeOf(cause), message: messageOf(cause) } }
-    send({ kind: 'answer', failure: { code: codeOf(error), message: messageOf(error), ...inner } })
-  }
-})
+const engine: EngineLine = new ThreadLine(parentPort, {
+  ping: () => {},
+  runTask: (name, args) => (TASKS as Calls)[name]?.(...(args as never[])),
+  runJob: (job) => runJob(job, engine),
+  stopJob,
+} satisfies ThreadCalls)
+parentPort.on('message', (message) => engine.receive(message))

@@ -6,9 +6,7 @@ import { replaceClocks } from './time.ts'
 
 const standIn = (name: string): string => new URL(`stand-ins/${name}.ts`, import.meta.url).href
 const REPLACED = /\/src\/(?:io\/(?:system|lanes|engine\/commands)|plan)\/(cpu|native|alarm|run-command|parse)\.ts$/
-const USES_THREADS = /\/src\/io\/(lanes\/pool|thread-lanes)\.ts/
-/** One for each agent. */
-const THREADS = 3
+const USES_THREADS = /\/src\/io\/system\/thread-line\.ts/
 
 export async function loadWorld(): Promise<typeof import('./world.ts')> {
   for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
@@ -31,7 +29,7 @@ export async function loadWorld(): Promise<typeof import('./world.ts')> {
     },
   })
   const world = await import('./world.ts')
-  await (await import('./stand-ins/worker-threads.ts')).loadThreads(THREADS)
+  await (await import('./stand-ins/worker-threads.ts')).loadThreads()
   // The product loads these when it needs them. Virtual time would run on while their files are read.
   await import('../../src/io/stores/s3/mod.ts')
   await import('../../src/io/stores/http/client.ts')

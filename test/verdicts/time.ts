@@ -40,6 +40,10 @@ class Timer {
   unref(): this {
     return this
   }
+
+  [Symbol.dispose](): void {
+    this.isCleared = true
+  }
 }
 
 export function replaceClocks(): void {

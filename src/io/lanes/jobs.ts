@@ -1,4 +1,4 @@
-/** Messages between the engine and its lane threads. */
+/** What the engine and its lane threads call each other with. */
 
 import type { Acknowledged, OrphanLane } from '../../work/inventory/acknowledged.ts'
 import type { Leftovers, Source } from '../../work/inventory/sources.ts'
@@ -10,11 +10,14 @@ import type { TlsUse } from '../../work/results/evidence.ts'
 import type { ReadBack } from '../../work/results/put-check.ts'
 import type { Containment, Failure, StageContext } from '../../work/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
+import type { Access } from '../stores/http/endpoint.ts'
+import type { LookUp } from '../stores/look-up.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { SharedLease } from '../system/lease.ts'
 import type { LaneSizes, RingPlan } from '../system/queue.ts'
 import type { SharedSchedule } from '../system/schedule.ts'
+import type { ThreadLine } from '../system/thread-line.ts'
 import type { Allowance } from './counters/allowances.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
@@ -177,7 +180,6 @@ export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse'> {
 }
 
 export interface Job {
-  readonly kind: 'job'
   readonly id: number
   readonly work: LaneWork
   readonly context: StageContext
@@ -241,43 +243,37 @@ export interface Job {
   readonly opLog: OpLogLink | null
 }
 
-export type ToThread =
-  | Job
-  | { readonly kind: 'ping' }
-  | { readonly kind: 'reply'; readonly number: number; readonly reply: unknown }
-  | { readonly kind: 'stop'; readonly id: number }
-  | { readonly kind: 'task'; readonly name: string; readonly args: readonly unknown[] }
-
-/** The result of a task, or why it has none. */
-export interface TaskAnswer {
-  readonly kind: 'answer'
-  readonly value?: unknown
-  readonly failure?: SentError & { readonly cause?: SentError }
+/** What a thread offers to the engine. */
+export type ThreadCalls = {
+  ping(): void
+  /** `name` is one of `TASKS`. */
+  runTask(name: string, args: readonly unknown[]): unknown
+  runJob(job: Job): Promise<ThreadFacts>
+  stopJob(id: number): void
 }
 
-interface SentError {
-  readonly code: string
-  readonly message: string
+/** What the engine offers to a thread. `id` is that of the thread's job. */
+export type EngineCalls = {
+  /** Look-ups of host names are shared by all threads. */
+  lookUp(host: string): Promise<LookUp>
+  /** A renewal would block the thread with the lanes, and that time would be in the latency of all its requests. */
+  renewAccess(identity: Identity): Promise<Access>
+  /** The lanes only wait for their start. */
+  onReady(id: number): void
+  onError(id: number, error: ErrorCount): void
+  onNews(id: number, facts: ThreadFacts): void
+  /** Rows for the operation log. */
+  onRows(id: number, text: string): void
 }
+
+/** A thread's connection to the engine. */
+export type EngineLine = ThreadLine<EngineCalls>
 
 export interface ErrorCount extends Failure {
   readonly key: string
   /** With the name of the first object. */
   readonly message: string
 }
-
-/** Asks for new credentials, or for the addresses of a host name: see engine-questions.ts. */
-export type Question = { readonly identity: Identity } | { readonly host: string }
-
-export type FromThread =
-  | TaskAnswer
-  | { readonly kind: 'question'; readonly number: number; readonly question: Question }
-  | { readonly kind: 'pong' }
-  | { readonly kind: 'ready'; readonly id: number }
-  | { readonly kind: 'error'; readonly id: number; readonly lane: number; readonly error: ErrorCount }
-  | { readonly kind: 'rows'; readonly id: number; readonly text: string }
-  | ({ readonly kind: 'news'; readonly id: number } & ThreadFacts)
-  | ({ readonly kind: 'done'; readonly id: number } & ThreadFacts)
 
 /** What a thread knows beside its shared counters. It sends all of it once a second, and when it is done. */
 export interface ThreadFacts {

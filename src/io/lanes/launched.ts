@@ -16,11 +16,11 @@ export class Launched {
   readonly threads: readonly LaneThread[]
   readonly boards: readonly Board[]
   readonly control: Int32Array
-  readonly done: readonly ReturnType<LaneThread['begin']>['done'][]
+  readonly done: readonly Promise<ThreadFacts>[]
   /** Of the threads that have ended. */
   readonly putNotes: PutNotes[] = []
-  readonly #ready: readonly Promise<void>[]
-  onError: (lane: number, error: ErrorCount) => void = () => {}
+  readonly #ready: Promise<void>[] = []
+  onError: (thread: number, error: ErrorCount) => void = () => {}
   onNews: (thread: number, facts: ThreadFacts) => void = () => {}
 
   constructor(
@@ -34,22 +34,30 @@ export class Launched {
     this.threads = threads
     this.boards = assignments.map((assignment) => openBoard(assignment, job.slots))
     this.control = new Int32Array(job.control)
-    const begun = threads.map((thread, i) => {
-      const own = assignments.filter((assignment) => assignment.index % threads.length === i)
+    this.done = threads.map((thread, at) => {
+      const own = assignments.filter((assignment) => assignment.index % threads.length === at)
       const link = opLog?.link() ?? null
-      return thread.begin(
+      const ready = Promise.withResolvers<void>()
+      this.#ready.push(ready.promise)
+
+      const done = thread.runJob(
         { ...job, assignments: own, opLog: link },
         {
-          onError: (lane, error) => this.onError(lane, error),
-          onNews: (facts) => this.onNews(i, facts),
+          onReady: ready.resolve,
+          onError: (error) => this.onError(at, error),
+          onNews: (facts) => this.onNews(at, facts),
           onRows: (text) => (link === null ? undefined : opLog?.take(text, link)),
         },
       )
+      // Whoever awaits `done` reports a thread that is lost, or that couldn't get its lanes ready.
+      done
+        .then(({ putNotes }) => putNotes && this.putNotes.push(putNotes))
+        .then(
+          () => ready.resolve(),
+          () => ready.resolve(),
+        )
+      return done
     })
-    this.#ready = begun.map(({ ready }) => ready)
-    this.done = begun.map(({ done }) => done)
-    // Whoever awaits `done` reports a lost thread.
-    for (const done of this.done) done.then(({ putNotes }) => putNotes && this.putNotes.push(putNotes)).catch(() => {})
   }
 
   async ready(): Promise<void> {
@@ -71,7 +79,7 @@ export class Launched {
     noteStop(this.job, now())
     Atomics.store(this.control, CONTROL.STOP, 1)
     Atomics.notify(this.control, CONTROL.STOP)
-    for (const thread of this.threads) thread.stop(this.job.id)
+    for (const thread of this.threads) thread.stopJob(this.job.id)
   }
 
   /** Ends the load as if its time were up: the lanes finish their operations, and begin no more. */

@@ -2,146 +2,76 @@
 
 import module from 'node:module'
 import process from 'node:process'
-import { Worker } from 'node:worker_threads'
-import { IoError, messageOf } from '../../shared/io-errors.ts'
-import { newClockLink, tellTimeWhenAsked } from '../system/thread-clock.ts'
-import { replyTo } from './engine-questions.ts'
-import type { FromThread, Job, TaskAnswer, ThreadFacts, ToThread } from './jobs.ts'
+import type { Worker } from 'node:worker_threads'
+import { IoError } from '../../shared/io-errors.ts'
+import { lookUp } from '../stores/look-up.ts'
+import { renewAccess } from '../stores/remote.ts'
+import { startThread, ThreadLine } from '../system/thread-line.ts'
+import type { EngineCalls, ErrorCount, Job, ThreadCalls, ThreadFacts } from './jobs.ts'
 
-export interface JobHandlers {
-  onError(lane: number, error: Extract<FromThread, { kind: 'error' }>['error']): void
+/** Gets what a thread tells about its job: see `EngineCalls`. */
+interface JobListener {
+  onReady(): void
+  onError(error: ErrorCount): void
   onNews(facts: ThreadFacts): void
-  /** Rows for the operation log. */
   onRows(text: string): void
 }
 
-type Done = Extract<FromThread, { kind: 'done' }>
-
-interface Running {
-  readonly job: Job
-  readonly handlers: JobHandlers
-  readonly ready: PromiseWithResolvers<void>
-  readonly done: PromiseWithResolvers<Done>
-}
-
-/** One worker thread, which runs one task, or the lanes of one job, at a time. */
+/** One worker thread. It runs tasks, or the lanes of one job. */
 export class LaneThread {
+  /** Resolves when the thread is running. */
+  readonly up: Promise<void>
   readonly #worker: Worker
-  readonly #up = Promise.withResolvers<void>()
-  #running: Running | null = null
-  #task: PromiseWithResolvers<TaskAnswer> | null = null
-  #lost: IoError | null = null
+  readonly #line: ThreadLine<ThreadCalls>
+  /** By the ID of the running job. */
+  readonly #listeners = new Map<number, JobListener>()
+  #runningTasks = 0
 
   constructor(entry: URL) {
-    const clock = newClockLink()
-    this.#worker = new Worker(entry, { name: 'planner', workerData: { clock }, ...withCompileCache() })
-    tellTimeWhenAsked(clock, this.#worker)
-    this.#up.promise.catch(() => {})
-    this.#worker.on('message', (message: FromThread) => this.#receive(message))
-    this.#worker.on('error', (error) => this.#lose(`A lane failed: ${messageOf(error)}`, error))
-    this.#worker.on('exit', () => this.#lose('A lane ended unexpectedly'))
-    this.#post({ kind: 'ping' })
+    const listeners = this.#listeners
+    this.#line = new ThreadLine({ postMessage: (message) => this.#worker.postMessage(message) }, {
+      lookUp,
+      renewAccess,
+      onReady: (id) => listeners.get(id)?.onReady(),
+      onError: (id, error) => listeners.get(id)?.onError(error),
+      onNews: (id, facts) => listeners.get(id)?.onNews(facts),
+      onRows: (id, text) => listeners.get(id)?.onRows(text),
+    } satisfies EngineCalls)
+    this.#worker = startThread(entry, { name: 'planner', ...withCompileCache() }, this.#line)
+    this.up = this.#line.call('ping')
+    this.up.catch(() => {})
   }
 
   get isLost(): boolean {
-    return this.#lost !== null
+    return this.#line.isClosed
   }
 
-  /** Resolves when the thread is running. */
-  get up(): Promise<void> {
-    return this.#up.promise
+  /** Resolves when the lanes of a job have ended. Rejects with IoError LANE_LOST if the thread is lost, as `runTask` does. */
+  runJob(job: Job, listener: JobListener): Promise<ThreadFacts> {
+    this.#listeners.set(job.id, listener)
+    return this.#line.call('runJob', job).finally(() => this.#listeners.delete(job.id))
   }
 
-  #post(message: ToThread): void {
-    this.#worker.postMessage(message)
+  stopJob(id: number): void {
+    this.#line.tell('stopJob', id)
   }
 
-  #receive(message: FromThread): void {
-    if (message.kind === 'pong') {
-      this.#up.resolve()
-      return
-    }
-    if (message.kind === 'question') {
-      void this.#reply(message)
-      return
-    }
-    if (message.kind === 'answer') {
-      this.#task?.resolve(message)
-      this.#task = null
-      return
-    }
-    const running = this.#running
-    if (running === null || message.id !== running.job.id) return
-    if (message.kind === 'ready') running.ready.resolve()
-    else if (message.kind === 'error') running.handlers.onError(message.lane, message.error)
-    else if (message.kind === 'news') running.handlers.onNews(message)
-    else if (message.kind === 'rows') running.handlers.onRows(message.text)
-    else {
-      this.#running = null
-      running.ready.resolve()
-      running.done.resolve(message)
-    }
-  }
-
-  async #reply({ number, question }: Extract<FromThread, { kind: 'question' }>): Promise<void> {
-    const reply = await replyTo(question)
-    if (this.#lost === null) this.#post({ kind: 'reply', number, reply })
-  }
-
-  #lose(message: string, cause?: unknown): void {
-    if (this.#lost !== null) return
-    const error = new IoError('LANE_LOST', message, { cause })
-    this.#lost = error
-    this.#up.reject(error)
-    this.#task?.reject(error)
-    const running = this.#running
-    this.#running = null
-    running?.ready.resolve()
-    running?.done.reject(error)
-  }
-
-  /** Starts a job. `ready` resolves when its lanes are waiting for the start. `done` rejects if the thread is lost. */
-  begin(job: Job, handlers: JobHandlers): { readonly ready: Promise<void>; readonly done: Promise<Done> } {
-    const running: Running = {
-      job,
-      handlers,
-      ready: Promise.withResolvers(),
-      done: Promise.withResolvers(),
-    }
-    running.done.promise.catch(() => {})
-    if (this.#lost !== null) {
-      running.ready.resolve()
-      running.done.reject(this.#lost)
-    } else {
-      this.#running = running
-      this.#post(job)
-    }
-    return { ready: running.ready.promise, done: running.done.promise }
-  }
-
-  /** Runs the task `name` in the thread, and resolves with its result or its failure. Rejects if the thread is lost. */
-  call(name: string, args: readonly unknown[]): Promise<TaskAnswer> {
-    if (this.#lost !== null) return Promise.reject(this.#lost)
-    this.#post({ kind: 'task', name, args })
-    this.#task = Promise.withResolvers()
-    return this.#task.promise
-  }
-
-  /** Cancels the requests of lanes that share the thread. */
-  stop(id: number): void {
-    if (this.#lost === null) this.#post({ kind: 'stop', id })
+  runTask(name: string, args: readonly unknown[]): Promise<unknown> {
+    const answer = this.#line.call('runTask', name, args)
+    this.#runningTasks++
+    return answer.finally(() => this.#runningTasks--)
   }
 
   async close(): Promise<void> {
-    const mayHang = this.#task !== null
-    this.#lose('The engine was closed')
-    if (mayHang) this.abandon()
+    this.#line.close(new IoError('LANE_LOST', 'The engine was closed'))
+    // A task may hang in the kernel.
+    if (this.#runningTasks > 0) this.abandon()
     else await this.#worker.terminate()
   }
 
   /** Abandons the thread. It ends as soon as the system allows it. */
   abandon(): void {
-    this.#lose('A lane hangs in an operation: the storage does not answer')
+    this.#line.close(new IoError('LANE_LOST', 'A lane hangs in an operation: the storage does not answer'))
     this.#worker.unref()
     this.#worker.terminate().catch(() => {})
   }
@@ -182,6 +112,10 @@ export class LanePool {
 
   #refuseIfClosed(): void {
     if (this.#closed) throw new IoError('CLOSED', 'The engine was closed')
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
   }
 
   async close(): Promise<void> {

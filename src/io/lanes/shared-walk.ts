@@ -75,7 +75,7 @@ export class SharedWalks {
   }
 
   /** Closes the folders of unfinished listings. */
-  close(): void {
+  [Symbol.dispose](): void {
     for (const { batches } of this.#walks.values()) void Promise.resolve(batches.return?.()).catch(() => {})
   }
 

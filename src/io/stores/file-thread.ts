@@ -9,32 +9,19 @@ import {
   type MessagePort,
   parentPort,
   receiveMessageOnPort,
-  Worker,
+  type Worker,
   workerData,
 } from 'node:worker_threads'
-import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../../shared/io-errors.ts'
+import { classOf, codeOf, IoError, messageOf } from '../../shared/io-errors.ts'
 import { whileMoving } from '../system/answering.ts'
-import { newClockLink, takeParentClock, tellTimeWhenAsked } from '../system/thread-clock.ts'
+import { takeParentClock } from '../system/thread-clock.ts'
+import { type Calls, startThread, ThreadLine } from '../system/thread-line.ts'
 import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'
 
-type Calls = Record<string, (...args: never[]) => unknown>
-
-/** In place of an answer: the call is still making progress. */
-const MOVED = 'moved'
 const TELL_MS = 100
 /** So far below zero that the calls under way can't change the sign. */
 const CLOSED = -(2 ** 30)
-
-interface Answer {
-  readonly value?: unknown
-  readonly error?: { readonly code: string; readonly errorClass: ErrorClass; readonly message: string }
-}
-
-/** An ArrayBuffer in a list of arguments or results moves to the other thread without a copy. The sender can't use it any more. */
-function movedIn(list: unknown): ArrayBuffer[] {
-  return Array.isArray(list) ? list.filter((one) => one instanceof ArrayBuffer) : []
-}
 
 /**
  * Starts a worker thread that makes blocking calls on files, one after another, and gives a promise for each call. A call that hangs blocks
@@ -42,81 +29,52 @@ function movedIn(list: unknown): ArrayBuffer[] {
  */
 export class FileThread<Own extends Calls> {
   readonly #worker: Worker
-  /** Oldest first, which is the order of the answers. */
-  readonly #waiting: PromiseWithResolvers<Answer>[] = []
+  readonly #line: ThreadLine<Own>
   /** Shared memory, on which the thread sleeps: the calls that it hasn't begun, or CLOSED. */
   readonly #bell = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   /** Calls have a port of their own, because Deno can't read from the parent's port without the event loop. */
-  readonly #calls = new MessageChannel()
+  readonly #channel = new MessageChannel()
   #moves = 0
-  #lost: IoError | null = null
 
   /** Runs the `file-worker` beside the module with the URL `beside`, with `workerData.settings`. In a package it is JavaScript, see scripts/dist.js. */
   constructor(beside: string, settings: unknown) {
     const entry = new URL(beside.endsWith('.ts') ? './file-worker.ts' : './file-worker.js', beside)
-    const clock = newClockLink()
-    const port = this.#calls.port2
-    this.#worker = new Worker(entry, {
-      workerData: { settings, clock, port, bell: this.#bell },
-      transferList: [port],
-      name: 'files',
-    })
-    tellTimeWhenAsked(clock, this.#worker)
-    this.#worker.on('message', (answer: Answer | typeof MOVED) => {
-      if (answer === MOVED) this.#moves++
-      else this.#waiting.shift()?.resolve(answer)
-    })
-    this.#worker.on('error', (error) => this.#lose(new IoError('LANE_LOST', `A lane failed: ${error}`)))
+    const { port1, port2: port } = this.#channel
+    const options = { workerData: { settings, port, bell: this.#bell }, transferList: [port], name: 'files' }
+    this.#line = new ThreadLine(port1, { onProgress: () => this.#moves++ })
+    this.#worker = startThread(entry, options, this.#line)
   }
 
   /** Calls without an answer so far. */
   get pending(): number {
-    return this.#waiting.length
+    return this.#line.pending
   }
 
   /** Resolves when the thread takes calls. */
   async started(): Promise<void> {
-    await this.#ask(null)
+    await (this as FileThread<Calls>).call('ping')
   }
 
-  call<Name extends keyof Own>(name: Name, ...args: Parameters<Own[Name]>): Promise<ReturnType<Own[Name]>> {
-    return this.#ask([name, args]) as Promise<ReturnType<Own[Name]>>
+  readonly call: ThreadLine<Own>['call'] = (name, ...args) => {
+    const answer = this.#line.call(name, ...args)
+    Atomics.add(this.#bell, 0, 1)
+    Atomics.notify(this.#bell, 0)
+    return answer
   }
 
   /** Makes a call that may take any time, as long as it uses `tellProgress`. Throws IoError NOT_REACHABLE after `ms` without progress. */
-  callWhileMoving<Name extends keyof Own>(
-    ms: number,
-    name: Name,
-    ...args: Parameters<Own[Name]>
-  ): Promise<ReturnType<Own[Name]>> {
+  callWhileMoving<Name extends keyof Own & string>(ms: number, name: Name, ...args: Parameters<Own[Name]>) {
     return whileMoving(String(args[0]), ms, () => this.#moves, this.call(name, ...args))
-  }
-
-  async #ask(message: readonly [name: keyof Own, args: unknown] | null): Promise<unknown> {
-    if (this.#lost !== null) throw this.#lost
-    const answer = Promise.withResolvers<Answer>()
-    this.#waiting.push(answer)
-    this.#calls.port1.postMessage(message, movedIn(message?.[1]))
-    Atomics.add(this.#bell, 0, 1)
-    Atomics.notify(this.#bell, 0)
-    const { value, error } = await answer.promise
-    if (error !== undefined) throw Object.assign(new Error(error.message), error)
-    return value
-  }
-
-  #lose(error: IoError): void {
-    this.#lost ??= error
-    for (const answer of this.#waiting.splice(0)) answer.reject(error)
   }
 
   /** Abandons the calls that hang. The thread ends after `last`, if that is given. */
   close(last?: Promise<unknown>): void {
     const end = (): void => {
-      this.#lose(new IoError('TIMED_OUT', 'the storage did not answer before the stage ended'))
+      this.#line.close(new IoError('TIMED_OUT', 'the storage did not answer before the stage ended'))
       // Deno doesn't end a thread that sleeps.
       Atomics.store(this.#bell, 0, CLOSED)
       Atomics.notify(this.#bell, 0)
-      this.#calls.port1.close()
+      this.#channel.port1.close()
       void this.#worker.terminate().catch(() => {})
     }
     this.#worker.unref()
@@ -125,6 +83,8 @@ export class FileThread<Own extends Calls> {
   }
 }
 
+/** This thread's end of the line, once it serves a `FileThread`. */
+let caller: ThreadLine<{ onProgress(): void }> | undefined
 let toldAt = 0
 
 /** Tells the caller of this `FileThread`, at most every 100 ms, that a long call is still making progress. Call it after each step. */
@@ -132,33 +92,35 @@ export function tellProgress(): void {
   if (performance.now() - toldAt < TELL_MS) return
 
   toldAt = performance.now()
-  parentPort?.postMessage(MOVED)
+  caller?.tell('onProgress')
 }
 
-/**
- * Makes this worker thread serve its `FileThread`: for each message, it runs the named function of `calls` and posts the result or the
- * error. A call's first argument must be its folder, which replaces /proc/self/fd/N/ in error messages.
- */
+/** Makes this worker thread offer `calls` to its `FileThread`. A call's first argument must be its folder. */
 export function serve(calls: Calls): void {
   takeParentClock()
   const { port, bell }: { readonly port: MessagePort; readonly bell: Int32Array } = workerData
+  const offered = Object.entries(calls).map(([name, call]) => [name, withFolderInErrors(call)])
+  caller = new ThreadLine(parentPort as MessagePort, { ping: () => {}, ...Object.fromEntries(offered) })
 
   // A turn of the event loop for each call would cost as much as a small read.
   for (;;) {
     while (Atomics.load(bell, 0) === 0) Atomics.wait(bell, 0, 0)
     if (Atomics.sub(bell, 0, 1) < 0) return
 
-    const answer = answerTo(receiveMessageOnPort(port)?.message, calls)
-    parentPort?.postMessage(answer, movedIn(answer.value))
+    const received = receiveMessageOnPort(port)
+    if (received !== undefined) caller.receive(received.message)
   }
 }
 
-function answerTo(asked: [name: string, args: never[]] | null, calls: Calls): Answer {
-  try {
-    return { value: asked && calls[asked[0]]?.(...asked[1]) }
-  } catch (error) {
-    const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => String(asked?.[1][0]))
-    return { error: { code: codeOf(error), errorClass: classOf(error), message } }
+/** Makes a call throw plain errors that name its folder in place of /proc/self/fd/N/. */
+function withFolderInErrors(call: Calls[string]): Calls[string] {
+  return (...args) => {
+    try {
+      return call(...args)
+    } catch (error) {
+      const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => String(args[0]))
+      throw Object.assign(new Error(message), { code: codeOf(error), errorClass: classOf(error) })
+    }
   }
 }
 

@@ -62,7 +62,7 @@ export class Stores {
     this.#remote?.cancel()
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#stores.clear()
     this.#folders.close()
     this.#remote?.close()

@@ -33,7 +33,6 @@ function jobFor(work: ExecuteWork): Job {
   const clock = new SharedArrayBuffer(8 * (2 + assignments.length))
   new Float64Array(clock)[0] = START
   return {
-    kind: 'job',
     id: 1,
     work,
     context: context(),

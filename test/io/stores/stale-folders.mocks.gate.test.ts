@@ -28,5 +28,5 @@ it('a stale subfolder does not hide the other folders from a cleanup, but a stal
   }
   expect(found(folder)).toEqual(['run_0_d/', 'run_1_d/', 'run_1_d/sub/'])
   expect(() => found(`${folder}/run_0_d`)).toThrow(expect.objectContaining({ code: 'ESTALE' }))
-  stores.close()
+  stores[Symbol.dispose]()
 })

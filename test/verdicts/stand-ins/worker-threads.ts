@@ -1,64 +1,56 @@
-/** Runs the threads of lanes in this one. Each gets an instance of thread-lanes.ts of its own. */
+/** Runs the threads of lanes in this one. */
 
 import { EventEmitter } from 'node:events'
 import { CONTROL } from '../../../src/io/lanes/counters/board.ts'
-import type { FromThread, Job, ToThread } from '../../../src/io/lanes/jobs.ts'
+import type { EngineLine, Job, ThreadCalls, ThreadFacts } from '../../../src/io/lanes/jobs.ts'
 import { now } from '../../../src/io/system/clock.ts'
+import type { Message } from '../../../src/io/system/thread-line.ts'
 import { after } from '../time.ts'
 
-class Port extends EventEmitter {
-  worker: Worker | null = null
+type Product = typeof import('../../../src/io/thread-lanes.ts') & typeof import('../../../src/io/system/thread-line.ts')
 
-  postMessage(message: FromThread): void {
-    const { worker } = this
-    if (message.kind !== 'ready') queueMicrotask(() => worker?.emit('message', message))
-  }
-}
+let product: Product
 
-/** thread-lanes.ts reads it once, when it is loaded. */
-export let parentPort = new Port()
-const free: Port[] = []
-
-export async function loadThreads(count: number): Promise<void> {
-  for (let thread = 0; thread < count; thread++) {
-    parentPort = new Port()
-    await import(new URL(`../../../src/io/thread-lanes.ts?${thread}`, import.meta.url).href)
-    free.push(parentPort)
+/** The product imports this file, so this file can't import the product before it is loaded. */
+export async function loadThreads(): Promise<void> {
+  product = {
+    ...(await import('../../../src/io/thread-lanes.ts')),
+    ...(await import('../../../src/io/system/thread-line.ts')),
   }
 }
 
 export class Worker extends EventEmitter {
-  readonly #port: Port
+  readonly #engine: EngineLine = new product.ThreadLine(
+    { postMessage: (message: Message) => queueMicrotask(() => this.emit('message', message)) },
+    {
+      ping: () => {},
+      runTask: () => Promise.reject(new Error('The simulation has no tasks')),
+      runJob: (job) => this.#runJob(job),
+      stopJob: product.stopJob,
+    } satisfies ThreadCalls,
+  )
 
-  constructor() {
-    super()
-    const port = free.pop()
-    if (port === undefined) throw new Error('The simulation has loaded too few threads')
-    this.#port = port
-    port.worker = this
-  }
-
-  postMessage(message: ToThread): void {
-    queueMicrotask(() => {
-      if (message.kind !== 'job') return void this.#port.emit('message', message)
-      this.emit('message', { kind: 'ready', id: message.id } satisfies FromThread)
-      this.#handOver(message)
-    })
+  postMessage(message: Message): void {
+    queueMicrotask(() => this.#engine.receive(message))
   }
 
   /** A thread blocks until the start of its job, which would stop all agents here. So it only gets the job then. */
-  #handOver(job: Job): void {
-    const go = new Int32Array(job.control)[CONTROL.GO]
-    const leftMs = go === 0 ? 1 : (new Float64Array(job.clock)[0] ?? 0) - now()
-    if (leftMs > 0) after(leftMs, () => this.#handOver(job))
-    else this.#port.emit('message', job)
+  #runJob(job: Job): Promise<ThreadFacts> {
+    this.#engine.tell('onReady', job.id)
+    return new Promise((resolve) => {
+      const handOver = (): void => {
+        const go = new Int32Array(job.control)[CONTROL.GO]
+        const leftMs = go === 0 ? 1 : (new Float64Array(job.clock)[0] ?? 0) - now()
+        if (leftMs > 0) after(leftMs, handOver)
+        else resolve(product.runJob(job, this.#engine))
+      }
+      handOver()
+    })
   }
 
   unref(): void {}
 
   async terminate(): Promise<void> {
-    if (this.#port.worker !== this) return
-    this.#port.worker = null
-    free.push(this.#port)
+    this.removeAllListeners()
   }
 }

@@ -184,7 +184,6 @@ export class LaneStage {
       counts: counts[index % threads.length] as SharedArrayBuffer,
     }))
     const job: LaunchedJob = {
-      kind: 'job',
       id: nextJob++,
       work,
       context: this.context,

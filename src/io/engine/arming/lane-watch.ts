@@ -120,8 +120,8 @@ export class LaneWatch {
    */
   async run(options: RunOptions): Promise<StageResult> {
     const [launched, meter, { signal, draft }] = [this.#launched, this.#meter, options]
-    launched.onError = (lane, error) => {
-      this.#facts.hearError(lane % launched.threads.length, error)
+    launched.onError = (thread, error) => {
+      this.#facts.hearError(thread, error)
       if (error.class === 'wrong_data') draft?.urge()
     }
     launched.onNews = (thread, facts) => this.#facts.hear(thread, facts, now())

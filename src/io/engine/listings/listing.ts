@@ -74,7 +74,7 @@ export async function openReader(
     count: (names) => add(COUNTER.NAMES, names),
     close() {
       clearInterval(timer)
-      stores.close()
+      stores[Symbol.dispose]()
     },
   }
 }

@@ -23,13 +23,7 @@ export async function openMeasuredRemote(settings: RemoteSettings, options: Remo
   // If it can't start now, the first renewal tries again.
   await threads.pool.take(1).catch(() => {})
 
-  // A thread takes one task at a time.
-  let previous: Promise<unknown> = Promise.resolve()
-  const helper = (identity: Identity): Promise<Access> => {
-    const renewal = previous.then(() => compute(threads, 'renewAccess', identity))
-    previous = renewal.catch(() => {})
-    return renewal
-  }
+  const helper = (identity: Identity): Promise<Access> => compute(threads, 'renewAccess', identity)
   renewalHelpers.add(helper)
 
   return {

@@ -1,7 +1,7 @@
 /** Reclaims deleted space without blocking this thread: see stores/late-space.ts. */
 
 import { freeingMsOf } from '../../stores/late-space.ts'
-import { inThread, newPool } from './run-task.ts'
+import { inOwnThread } from './run-task.ts'
 
 /**
  * Makes a folder's file system report the space of deleted files. Resolves to whether its free space is worth another reading, and never
@@ -13,14 +13,11 @@ export async function reclaimSpaceIn(
 ): Promise<boolean> {
   if (freeingMsOf(folder) === undefined) return false
 
-  const pool = newPool()
   const watched = { what: 'The sync', uris: [`file://${folder}`], ms: undefined, signal }
   try {
-    await inThread(pool, watched, 'reclaimSpace', folder)
+    await inOwnThread(watched, 'reclaimSpace', folder)
     return true
   } catch {
     return false
-  } finally {
-    await pool.close()
   }
 }

@@ -1,6 +1,5 @@
 /** Runs tasks on files in other threads. If a mount hangs meanwhile, the agent still answers its peers, and can cancel its stage. */
 
-import { IoError, isIoErrorCode } from '../../../shared/io-errors.ts'
 import { LanePool, type LaneThread } from '../../lanes/pool.ts'
 import { type Watched, whileAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
@@ -29,15 +28,13 @@ export async function inThread<Name extends keyof Tasks>(
   ...args: Parameters<Tasks[Name]>
 ): Answer<Name> {
   const [thread] = (await pool.take(1)) as [LaneThread]
-  const answer = thread.call(name, args)
-  const { value, failure } = await whileAnswering(watched, () => answer).catch(async (error) => {
-    await within(FINISH_MS, answer).catch(() => thread.abandon())
+  const answer = thread.runTask(name, args) as Answer<Name>
+  const ended = Promise.allSettled([answer])
+  await whileAnswering(watched, () => ended).catch(async (error) => {
+    await within(FINISH_MS, ended).catch(() => thread.abandon())
     throw error
   })
-  if (failure === undefined) return value as Awaited<Answer<Name>>
-  const { code, message, cause } = failure
-  const options = cause && { cause: Object.assign(new Error(cause.message), cause) }
-  throw isIoErrorCode(code) ? new IoError(code, message, options) : Object.assign(new Error(message, options), { code })
+  return await answer
 }
 
 /**
@@ -49,12 +46,8 @@ export async function inOwnThread<Name extends keyof Tasks>(
   name: Name,
   ...args: Parameters<Tasks[Name]>
 ): Answer<Name> {
-  const pool = newPool()
-  try {
-    return await inThread(pool, watched, name, ...args)
-  } finally {
-    await pool.close()
-  }
+  await using pool = newPool()
+  return await inThread(pool, watched, name, ...args)
 }
 
 export interface Threads {

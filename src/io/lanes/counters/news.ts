@@ -33,14 +33,14 @@ export class NewsClock {
     return true
   }
 
-  /** Sends the news on a timer until `stop`. Call it once the start of the stage is known. */
+  /** Sends the news on a timer until it is disposed. Call it once the start of the stage is known. */
   keepSending(): void {
     this.sendIfDue()
     const leftMs = this.#timing.startAt + this.#dueMs - performance.now()
     this.#timer = setTimeout(() => this.keepSending(), Math.max(1, leftMs))
   }
 
-  stop(): void {
+  [Symbol.dispose](): void {
     clearTimeout(this.#timer)
   }
 }

@@ -42,7 +42,7 @@ it('a listing ends when the lanes that share it stop using it', async () => {
       over.resolve()
     }
   })
-  walks.close()
+  walks[Symbol.dispose]()
   await over.promise
 })
 
