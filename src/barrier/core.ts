@@ -28,7 +28,7 @@ import {
   tickJoining,
 } from './group/joining.ts'
 import { noteVacancy, onArmedToReturn, rejoinIfCutOff } from './group/returning.ts'
-import type { CoreStatus, Input, Output } from './interface.ts'
+import type { Input, Output } from './interface.ts'
 import { assertInvariants } from './invariants.ts'
 import {
   awaitGreeting,
@@ -95,6 +95,7 @@ import { answerWithEditions, deposit, onEditionMessage } from './plan/witnessing
 import type { Decision } from './protocol/decisions.ts'
 import type { Message } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId } from './protocol/plans.ts'
+import type { CoreStatus } from './protocol/status.ts'
 import { type CoreState, initialState, type PeerState } from './state.ts'
 import { describe } from './status.ts'
 import { Step } from './step.ts'

@@ -1,6 +1,7 @@
 /** Words a barrier and its release in one line each. The log of a node, commands and pages all use these lines. Pure. */
 
-import type { ExclusionReason, ReleaseDecision } from './protocol/decisions.ts'
+import type { ReleaseDecision } from './protocol/decisions.ts'
+import type { ExclusionReason } from './protocol/endings.ts'
 import { someOf } from './protocol/names.ts'
 import type { Policy } from './protocol/plans.ts'
 

@@ -1,8 +1,7 @@
 /** Words the end of a plan: the documented `reason` of results, events and `--json`. No code reads these texts. Pure. */
 
 import { majorityOf } from './plan/policy.ts'
-import type { Loss, PathFault } from './protocol/decisions.ts'
-import type { Blamed, Ending, EndingOf, TooFew } from './protocol/endings.ts'
+import type { Blamed, Ending, EndingOf, Loss, PathFault, TooFew } from './protocol/endings.ts'
 import { NAMED_MAX } from './protocol/names.ts'
 
 /** How a plan has ended if the agents that heard the abort got no decision. */

@@ -11,7 +11,8 @@ import type {
 } from './protocol/decisions.ts'
 import type { Ending, StopRequest } from './protocol/endings.ts'
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
-import type { Ballot, Member, PeerId, PlanRef, PlanSpec, Policy, ProcessId } from './protocol/plans.ts'
+import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './protocol/plans.ts'
+import type { PlanStatus } from './protocol/status.ts'
 
 /** Many peers on this host, which wait for the same processors. */
 export interface Crowd {
@@ -110,8 +111,6 @@ export type RejectReason =
   | 'no_plan'
   | 'conflict'
   | 'malformed'
-
-export type PlanStatus = 'completed' | 'aborted' | 'quorum_lost' | 'excluded'
 
 /** What the driver must do, in this order. It may drop a `send` to a peer that isn't connected. */
 export type Output =
@@ -217,63 +216,6 @@ export type Output =
     }
   /** The core has left the run; the driver may stop. */
   | { readonly type: 'left' }
-
-/**
- * Why a member is missing. `dead`: its process is gone. `restarted`: its process is a new one that isn't a member. `refusing connections`:
- * it has died, or a firewall rejects them.
- */
-export type AbsenceReason =
-  'left' | 'left the plan' | 'restarted' | 'dead' | 'refusing connections' | 'not connected' | 'not answering'
-
-/** A plan without a leader: an election is in progress, or a majority of the members is missing. */
-export interface Leaderless {
-  readonly plan: PlanRef
-  readonly sinceMs: number
-  readonly members: number
-  /** Members that do not answer this peer. */
-  readonly missing: readonly { readonly name: string; readonly reason: AbsenceReason }[]
-  /** When this peer stops waiting, ms from now; null while its stage can run to its end. */
-  readonly givesUpInMs: number | null
-  /** What it does then. */
-  readonly next: 'quorum_lost' | 'unilateral'
-}
-
-/** What `status` shows of a peer's core. */
-export interface CoreStatus {
-  readonly self: Member
-  readonly role: 'leader' | 'candidate' | 'follower'
-  readonly term: number
-  readonly leader: { readonly peer: PeerId; readonly name: string } | null
-  readonly plan: PlanRef | null
-  readonly sequence: number
-  readonly stage: string | null
-  /** Of the open barrier. Missing if there is none. */
-  readonly policy?: Policy | undefined
-  readonly members: readonly Member[]
-  readonly ready: readonly PeerId[]
-  /** Submissions that this peer accepted or is gathering agents for, and whose plans haven't begun. */
-  readonly submissions: readonly string[]
-  readonly unilateral: boolean
-  /** Null if there is a leader, or no barrier left. */
-  readonly leaderless: Leaderless | null
-  /** The lost members that the barrier waits for (`rejoin`). Missing if there are none. */
-  readonly awaited?: ReadinessDigest['awaited']
-  /** Only on a leader: the names of the start that no present member has. Missing if there are none. */
-  readonly vacant?: readonly string[] | undefined
-  readonly peers: readonly {
-    readonly member: Member
-    readonly connected: boolean
-    readonly lastHeardMs: number
-    /** Only if it has said that it was suspended: how long ago its last pause began and ended. */
-    readonly pause?: { readonly fromMs: number; readonly untilMs: number } | undefined
-  }[]
-  /**
-   * The plan's clock minus the own one, ms; and the round trip to the leader. Without a plan, the date of the leader's host takes the
-   * place of the plan's clock, and the leader itself has 0. Null before the first measurement.
-   */
-  readonly clock: { readonly offsetMs: number; readonly roundTripMs: number } | null
-  readonly rejected: Readonly<Record<string, number>>
-}
 
 /** What a driver has learned about the end of another process. */
 export type Evidence =

@@ -1,7 +1,6 @@
 /** Limits of the core. Times are in milliseconds. */
 
 import { assert } from './assert.ts'
-import type { BarrierSpec } from './protocol/plans.ts'
 
 export const limits = {
   /** The payload of one report, in UTF-16 units. */
@@ -217,13 +216,3 @@ assert(
   'an election must fit between two heartbeats',
 )
 assert(limits.startLeadMinMs < limits.startLeadMaxMs, 'start lead bounds')
-
-export const idleBarrier: Pick<
-  BarrierSpec,
-  'heartbeatIntervalMs' | 'missedThreshold' | 'queryTimeoutMs' | 'queryRetries'
-> = {
-  heartbeatIntervalMs: limits.idleHeartbeatMs,
-  missedThreshold: limits.idleMissedThreshold,
-  queryTimeoutMs: 1000,
-  queryRetries: 2,
-}

@@ -1,14 +1,22 @@
 /** Questions about the state: members, voters and the settings in force. No side effects. */
 
 import { isNamed } from './invariants.ts'
-import { idleBarrier, limits } from './limits.ts'
+import { limits } from './limits.ts'
 import { majorityOf } from './plan/policy.ts'
-import type { Decision, ReadyNote } from './protocol/decisions.ts'
+import type { Decision } from './protocol/decisions.ts'
 import { memberOf } from './protocol/members.ts'
-import type { StageNote } from './protocol/messages.ts'
-import type { Member, PeerId, PlanRef, StageSpec } from './protocol/plans.ts'
+import type { ReadyNote, StageNote } from './protocol/messages.ts'
+import type { BarrierSpec, Member, PeerId, PlanRef, StageSpec } from './protocol/plans.ts'
 import { isChange } from './protocol/slots.ts'
 import type { ArchivedPlan, CoreState, GroupState, PeerState, PlanState } from './state.ts'
+
+/** How peers watch each other while no plan runs. */
+const idleBarrier: Pick<BarrierSpec, 'heartbeatIntervalMs' | 'missedThreshold' | 'queryTimeoutMs' | 'queryRetries'> = {
+  heartbeatIntervalMs: limits.idleHeartbeatMs,
+  missedThreshold: limits.idleMissedThreshold,
+  queryTimeoutMs: 1000,
+  queryRetries: 2,
+}
 
 /** Returns the plan whose next sequence this peer helps to decide; null if it is idle, continues alone, or nothing is left to decide. */
 export function openPlan(state: CoreState): PlanState | null {

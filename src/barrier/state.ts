@@ -1,6 +1,6 @@
 /** Everything one peer's core knows. Only the modules of this folder change it, within one step. */
 
-import type { Crowd, PlanStatus } from './interface.ts'
+import type { Crowd } from './interface.ts'
 import type { OffsetSample } from './leadership/offset.ts'
 import { limits } from './limits.ts'
 import { NO_BALLOT } from './protocol/ballot.ts'
@@ -9,16 +9,15 @@ import type {
   Decision,
   Exclusion,
   GroupNote,
-  PathFault,
   ReadyStatus,
   ReleaseDecision,
   StageReport,
   StartDecision,
-  StuckMessage,
 } from './protocol/decisions.ts'
-import type { Ending, StopRequest } from './protocol/endings.ts'
+import type { Ending, PathFault, StopRequest, StuckMessage } from './protocol/endings.ts'
 import type { Echo, Message, ReadinessDigest, StageNote, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
+import type { PlanStatus } from './protocol/status.ts'
 
 /** An open question whether a peer is alive. */
 export interface Query {

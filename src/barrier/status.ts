@@ -1,6 +1,5 @@
 /** What `status` shows of a core. No side effects. */
 
-import type { CoreStatus } from './interface.ts'
 import { bestSample } from './leadership/offset.ts'
 import { nameOf, stageAt } from './membership.ts'
 import { awaitedNote, vacantNames } from './plan/absence.ts'
@@ -8,6 +7,7 @@ import { planClockIn } from './plan/dating.ts'
 import { leaderless } from './plan/giving-up.ts'
 import { standingsOf } from './plan/leader.ts'
 import { waitingSubmissions } from './plan/submission.ts'
+import type { CoreStatus } from './protocol/status.ts'
 import type { CoreState } from './state.ts'
 
 /** Returns the status of a core: its role, leader, plan, members and known peers. */

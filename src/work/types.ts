@@ -1,6 +1,5 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
-import type { DelayKind } from '../shared/deeds.ts'
 import type { Attempt } from './attempts.ts'
 import type { FioWork, KindWork, KindWorks, LeftBehind } from './kinds/table.ts'
 import type { MachineSample } from './machines/sample.ts'
@@ -11,7 +10,7 @@ import type { TimeLimits } from './progress.ts'
 import type { RateSpec } from './rates.ts'
 import type { Failing, Throttling } from './results/failing.ts'
 import type { LatencyBins } from './results/latency-bins.ts'
-import type { Waiting } from './results/pauses.ts'
+import type { Progress } from './results/progress.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { Row } from './results/rows.ts'
 import type { DraftOf, EditionOf } from './results/so-far.ts'
@@ -494,38 +493,7 @@ export interface StageResult extends CommonResults {
 }
 
 /** Progress of a running stage, at most every 200 ms. */
-export interface StageProgress {
-  /** The time since the start of the load. 0: the load hasn't begun yet. */
-  readonly seconds: number
-  readonly ops: number
-  readonly bytes: number
-  readonly errors: number
-  /** The rate over the last interval, which the next two fields cover too. */
-  readonly opsPerSecond: number
-  readonly bytesPerSecond: number
-  readonly p99Ns: number
-  /** The share of the stage that is done, 0..1. Null if unknown. */
-  readonly done: number | null
-  /** Names that the agent has listed for this stage so far. Missing if it has listed none. */
-  readonly listed?: number | undefined
-  /** Bytes that operations have moved which haven't ended yet. They aren't in `bytes`. Missing if there are none. */
-  readonly unfinishedBytes?: number | undefined
-  /** The name of the command of `before` that the agent runs, or waits for. */
-  readonly command?: string | undefined
-  /** The folder in which the agent waits for another run's lock, which nobody renews. */
-  readonly lockedFolder?: string | undefined
-  /** The agent waits for the others to finish their arming. */
-  readonly isArmed?: boolean | undefined
-  /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
-  readonly failure?: string | undefined
-  /** The pause of the storage that is going on, if any. */
-  readonly waiting?: Waiting | undefined
-  /** The agent's work has ended, and it waits for the submitter's commands or has a planned fault. */
-  readonly isOver?: boolean | undefined
-  /** This is its last report, because `--kill` ends its process. */
-  readonly isKilled?: boolean | undefined
-  /** The fault that keeps it from the barrier now. */
-  readonly delay?: DelayKind | undefined
+export interface StageProgress extends Progress {
   /** The latencies of each operation since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
   /** What was done since the last report. Missing if the stage makes no rows over time. */

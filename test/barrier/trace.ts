@@ -3,8 +3,8 @@
 import { describeEnding } from '../../src/barrier/ending-words.ts'
 import type { Input, Output } from '../../src/barrier/interface.ts'
 import { showBallot } from '../../src/barrier/protocol/ballot.ts'
-import type { AcceptedNote, Decision, Exclusion, StageReport } from '../../src/barrier/protocol/decisions.ts'
-import type { Message, WantedEdition } from '../../src/barrier/protocol/messages.ts'
+import type { Decision, Exclusion, StageReport } from '../../src/barrier/protocol/decisions.ts'
+import type { AcceptedNote, Message, WantedEdition } from '../../src/barrier/protocol/messages.ts'
 import type { Member, PeerId, PlanRef } from '../../src/barrier/protocol/plans.ts'
 import { isChange } from '../../src/barrier/protocol/slots.ts'
 

@@ -59,7 +59,7 @@ export async function askPeers(
     }
     unasked = next
   }
-  const seen = [agentsOf(mesh), ...[...rows.values()].map(({ status }) => status?.peers ?? [])].flat()
+  const seen: PeerInfo[] = [agentsOf(mesh), ...[...rows.values()].map(({ status }) => status?.peers ?? [])].flat()
   const present = new Set(
     seen.filter(({ connected, isUnlinked }) => connected && !isUnlinked).map(({ peerId }) => peerId),
   )

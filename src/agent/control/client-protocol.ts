@@ -5,17 +5,15 @@
 
 import { deflateSync, inflateSync } from 'node:zlib'
 import { z } from 'zod'
-import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
+import { barrierLimits, schemas } from '../../barrier/mod.ts'
 import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
 import { observationSchema, toldEditionSchema } from '../../results/mod.ts'
-import { DELAY_KINDS } from '../../shared/deeds.ts'
 import { postSchema, stateKeyOf } from '../../work/kinds/topics.ts'
 import { SAMPLE_LINE_CHARS_MAX } from '../../work/limits.ts'
-import { waitingSchema } from '../../work/results/pauses.ts'
+import { progressSchema } from '../../work/results/progress.ts'
 import { commandNewsSchema } from '../../work/timed-command.ts'
-import type { StageProgress } from '../../work/types.ts'
 import { gatheringSchema } from './gathering.ts'
-import { type TurnedAway, turnedAwaySchema } from './turned-away.ts'
+import { turnedAwaySchema } from './turned-away.ts'
 
 /** A node with nothing else to send sends `alive` this often. After SILENCE_MAX_MS without a document the client gives up. */
 export const ALIVE_INTERVAL_MS = 1000
@@ -81,56 +79,6 @@ export function parseRequest(document: unknown): ClientRequest | null {
   return requestSchema.safeParse(document).data ?? null
 }
 
-export interface PeerStatus {
-  readonly core: CoreStatus
-  readonly peers: readonly PeerInfo[]
-  readonly version: string
-  readonly runtime: string
-  /** The current plan, or the last one. */
-  readonly plan: {
-    readonly number: number
-    readonly stages: readonly string[]
-    readonly status: string
-    /** For each released stage: time from the first to the last start, ms; null for fewer than two starts. */
-    readonly starts: readonly StageStarts[]
-  } | null
-  /** What this peer does in the running stage; absent while it does nothing, or has not reported yet. */
-  readonly work?: { readonly sequence: number; readonly progress: StageProgress }
-  /** Some addresses that it can't reach: those of `--join`, and those of peers that only others have met. Absent if there are none. */
-  readonly unreached?: NonNullable<PeerInfo['unreachable']>
-  /** The processes that it has lately kept out of the run. Absent if there are none. */
-  readonly turnedAway?: readonly TurnedAway[]
-}
-
-export interface StageStarts {
-  readonly sequence: number
-  readonly stage: string
-  readonly spreadMs: number | null
-  /** The most by which `spreadMs` can be wrong; null if a clock wasn't compared. */
-  readonly errorMs?: number | null | undefined
-}
-
-export const progressSchema = z.object({
-  seconds: z.number(),
-  ops: z.number(),
-  bytes: z.number(),
-  errors: z.number(),
-  opsPerSecond: z.number(),
-  bytesPerSecond: z.number(),
-  p99Ns: z.number(),
-  done: z.number().nullable(),
-  listed: z.number().optional(),
-  unfinishedBytes: z.number().optional(),
-  command: z.string().max(256).optional(),
-  lockedFolder: z.string().optional(),
-  isArmed: z.boolean().optional(),
-  failure: z.string().max(1000).optional(),
-  waiting: waitingSchema.optional(),
-  isOver: z.boolean().optional(),
-  isKilled: z.boolean().optional(),
-  delay: z.enum(DELAY_KINDS).optional(),
-})
-
 /** Kinds of operations in one stage. */
 export const OPS_MAX = 16
 
@@ -152,7 +100,7 @@ export const recentHostSchema = z.object({ name: z.string().max(256), ageMs: cou
 
 type UnreachedKind = NonNullable<PeerInfo['unreachable']>[number]['kind']
 const unreachedKind = z.custom<UnreachedKind>((kind) => typeof kind === 'string')
-const failedAddresses = z.array(z.object({ address: z.string(), reason: z.string(), kind: unreachedKind }))
+const failedAddresses = z.array(z.object({ address: z.string(), reason: z.string(), kind: unreachedKind })).readonly()
 
 const peerInfo = z.object({
   peerId: z.string(),
@@ -161,29 +109,38 @@ const peerInfo = z.object({
   role: z.enum(['agent', 'client']),
   version: z.string(),
   runtime: z.string(),
-  addrs: z.array(z.string()),
+  addrs: z.array(z.string()).readonly(),
   connected: z.boolean(),
   dropouts: z.number().int().exactOptional(),
   unreachable: failedAddresses.exactOptional(),
 })
 
-const peerStatus: z.ZodType<PeerStatus> = z.object({
+/** The time from the first to the last start of a released stage. */
+export type StageStarts = z.infer<typeof stageStarts>
+const stageStarts = z.object({
+  sequence,
+  stage: z.string(),
+  /** Null for fewer than two starts. */
+  spreadMs: z.number().nullable(),
+  /** The most by which `spreadMs` can be wrong; null if a clock wasn't compared. */
+  errorMs: z.number().nullish(),
+})
+
+export type PeerStatus = Readonly<z.infer<typeof peerStatus>>
+const peerStatus = z.object({
   core: schemas.status,
   peers: z.array(peerInfo),
   version: z.string(),
   runtime: z.string(),
+  /** The current plan, or the last one. */
   plan: z
-    .object({
-      number: z.number(),
-      stages: z.array(z.string()),
-      status: z.string(),
-      starts: z.array(
-        z.object({ sequence, stage: z.string(), spreadMs: z.number().nullable(), errorMs: z.number().nullish() }),
-      ),
-    })
+    .object({ number: z.number(), stages: z.array(z.string()), status: z.string(), starts: z.array(stageStarts) })
     .nullable(),
+  /** What this peer does in the running stage; absent while it does nothing, or has not reported yet. */
   work: z.object({ sequence, progress: progressSchema }).exactOptional(),
+  /** Some addresses that it can't reach: those of `--join`, and those of peers that only others have met. Absent if there are none. */
   unreached: failedAddresses.exactOptional(),
+  /** The processes that it has lately kept out of the run. Absent if there are none. */
   turnedAway: z.array(turnedAwaySchema).exactOptional(),
 })
 

@@ -12,12 +12,12 @@ import { now } from '../../shared/system/clock.ts'
 import { type Packed, Packer } from '../../shared/system/differences.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { stateKeyOf, topicOf } from '../../work/kinds/topics.ts'
+import { progressSchema } from '../../work/results/progress.ts'
 import {
   ALIVE_INTERVAL_MS,
   enqueue,
   latenciesSchema,
   type NodeDocument,
-  progressSchema,
   recentHostSchema,
   recentRowSchema,
   SEVERAL_MAX,

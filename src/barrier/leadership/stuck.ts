@@ -9,7 +9,7 @@
 import { limits } from '../limits.ts'
 import { attendees, heartbeatSpec, isMember, openPlan, samePlan, silenceMs } from '../membership.ts'
 import { majorityOf } from '../plan/policy.ts'
-import type { PathFault } from '../protocol/decisions.ts'
+import type { PathFault } from '../protocol/endings.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { PeerId } from '../protocol/plans.ts'
 import type { CoreState, LeaderState, Overdue, PeerState, PlanState } from '../state.ts'

@@ -4,7 +4,6 @@
  */
 
 import { farewellMs } from '../agreement/last-decision.ts'
-import type { Leaderless } from '../interface.ts'
 import { hasEnded } from '../leadership/ended.ts'
 import { loseLeader, scheduleElection, stepDown } from '../leadership/following.ts'
 import { hasRefusedLong, refusedSince } from '../leadership/refusals.ts'
@@ -13,6 +12,7 @@ import { limits } from '../limits.ts'
 import { groupOf, mayRejoin, openPlan, silenceMs, stageAt } from '../membership.ts'
 import { paced } from '../pace.ts'
 import type { Member } from '../protocol/plans.ts'
+import type { Leaderless } from '../protocol/status.ts'
 import type { CoreState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { wantedEditions } from './collecting.ts'

@@ -1,11 +1,12 @@
 /** Which members a peer without a leader misses, and whether a majority can still come about. No side effects. */
 
-import type { AbsenceReason, Leaderless } from '../interface.ts'
 import { hasEnded, hasLeft } from '../leadership/ended.ts'
 import { isUnanswering } from '../leadership/hearsay.ts'
 import { hasRefusedLong, refusedSince } from '../leadership/refusals.ts'
 import { limits } from '../limits.ts'
+import type { AbsenceReason } from '../protocol/endings.ts'
 import type { Member } from '../protocol/plans.ts'
+import type { Leaderless } from '../protocol/status.ts'
 import type { CoreState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { majorityOf } from './policy.ts'

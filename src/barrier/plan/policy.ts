@@ -1,7 +1,7 @@
 /** Decides when a barrier may be released: a pure function of the members' states. */
 
-import type { Decision, Exclusion, Loss } from '../protocol/decisions.ts'
-import type { Blamed, Ending } from '../protocol/endings.ts'
+import type { Decision, Exclusion } from '../protocol/decisions.ts'
+import type { Blamed, Ending, Loss } from '../protocol/endings.ts'
 import { firstOf } from '../protocol/names.ts'
 import type { BarrierSpec, LimitRule, PeerId, Policy } from '../protocol/plans.ts'
 

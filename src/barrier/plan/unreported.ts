@@ -1,12 +1,12 @@
 /** When a plan ends early, each member has reported, has stopped, or is unknown. An end that nobody has confirmed is unknown. */
 
-import type { PlanStatus } from '../interface.ts'
 import { isNamed } from '../invariants.ts'
 import { hasEnded } from '../leadership/ended.ts'
 import { samePlan, silenceMs, stageAt } from '../membership.ts'
 import type { Exclusion, Unreported } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
+import type { PlanStatus } from '../protocol/status.ts'
 import type { CoreState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { heldReports } from './reports.ts'

@@ -1,17 +1,21 @@
 /** Why a plan didn't complete: a code with values. Result folders keep it, so a code or value is never renamed. ../ending-words.ts words it. */
 
 import { z } from 'zod'
-import { limits } from '../limits.ts'
+import { policy } from './plans.ts'
+import { count, type Data, duration, mark, name, perMember, text } from './values.ts'
 
-const name = z.string().min(1).max(80)
-const text = z.string().max(4096)
-const duration = z.number().finite().min(0)
-const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
-const mark = z.literal(true).optional()
-const list = <Item extends z.ZodType>(item: Item) => z.array(item).max(limits.membersMax).readonly()
-
-export const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
+/**
+ * `dead`: it was lost, so the members continued without it. `unreachable`: only the peer that continues alone can't reach it, or
+ * can't form a majority with it.
+ */
+export type ExclusionReason = Data<typeof exclusionReason>
 export const exclusionReason = z.enum(['dead', 'failed', 'straggler', 'left', 'unreachable'])
+
+/**
+ * Why a member is missing. `dead`: its process is gone. `restarted`: its process is a new one that isn't a member. `refusing connections`:
+ * it has died, or a firewall rejects them.
+ */
+export type AbsenceReason = Data<typeof absentee>['reason']
 export const absentee = z.strictObject({
   name,
   reason: z.enum([
@@ -24,23 +28,42 @@ export const absentee = z.strictObject({
     'not answering',
   ]),
 })
+
+/**
+ * A message that doesn't arrive: a member's `report` or `ping`, or a `decision` for it. `any`: messages between a leader and so many
+ * members that it had no majority left.
+ */
+export type StuckMessage = Data<typeof stuckMessage>
+const stuckMessage = z.enum(['report', 'ping', 'decision', 'any'])
+
+/** Evidence that the network has failed between a member and the leader, while the member was running. */
+export type PathFault = Data<typeof pathFault>
 export const pathFault = z.strictObject({
   leader: name,
-  stuck: z.strictObject({ message: z.enum(['report', 'ping', 'decision', 'any']), forMs: duration }).optional(),
+  /** Only if the two were still in contact: the message that made no progress, and for how long. */
+  stuck: z.strictObject({ message: stuckMessage, forMs: duration }).optional(),
+  /** Other members heard it while the leader didn't. */
   isHeardByOthers: mark,
+  /** The result of the leader's last trial of this path with large packets. */
   largePackets: z.enum(['passed', 'lost']).optional(),
 })
-export const blamed = z.strictObject({
-  name,
-  reason: exclusionReason,
+
+/** What the leader knew about a member when it was lost. What it didn't know is missing. */
+export type Loss = Data<typeof loss>
+const loss = z.strictObject({
   hasEnded: mark,
+  /** It hadn't answered for this long. */
   silentMs: duration.optional(),
+  /** Its host refused connections. Its process may have ended, or a firewall rejects them. */
   isRefusing: mark,
   path: pathFault.optional(),
 })
 
+export type Blamed = Data<typeof blamed>
+export const blamed = z.strictObject({ name, reason: exclusionReason, ...loss.shape })
+
 /** Every member's pings repeat the ending of an abort, so it lists only the first few agents, and counts the rest in `more`. */
-const some = <Item extends z.ZodType>(item: Item) => ({ agents: list(item), more: count })
+const some = <Item extends z.ZodType>(item: Item) => ({ agents: perMember(item).readonly(), more: count })
 
 const ofBarrier = {
   policy,
@@ -108,4 +131,3 @@ export type EndingOf<Code extends Ending['code']> = Extract<Ending, { code: Code
 /** A person or a program asks to abort a plan. */
 export type StopRequest = z.infer<typeof stopRequest>
 export type TooFew = NonNullable<EndingOf<'stopped'>['tooFew']>
-export type Blamed = z.infer<typeof blamed>
