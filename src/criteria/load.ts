@@ -18,7 +18,7 @@ export interface Amount {
   readonly unit: 'count' | 'bytes' | 'bytes/s'
 }
 
-/** Reads a part of a load, or the value of a step, such as "4KiB" or "8". Null if it isn't one amount. This and `opsOf` are their only readers. */
+/** Reads a part of a load, or the value of a step, such as "4KiB" or "8". Null if it isn't one amount. Only this file reads their texts. */
 export function amountOf(part: string | undefined): Amount | null {
   if (part === undefined) return null
   if (/^\d+(\.\d+)?$/.test(part)) return { value: Number(part), unit: 'count' }
@@ -28,6 +28,12 @@ export function amountOf(part: string | undefined): Amount | null {
 
   const bytes = parseSize(part)
   return bytes === undefined ? null : { value: bytes, unit: 'bytes' }
+}
+
+/** Returns a part of a load that is a plain number, such as its lanes or jobs. Undefined for any other, such as `jobs: auto`. */
+export function countOf(part: string | undefined): number | undefined {
+  const amount = amountOf(part)
+  return amount?.unit === 'count' ? amount.value : undefined
 }
 
 /** Returns the operations of a load, as `paceline load` names them: "get", "randread". A mix has several. Empty if they are unknown. */

@@ -16,24 +16,16 @@ export * from './check-schema.ts'
 export * from './checks.ts'
 export { SUBMITTER } from './command-fields.ts'
 export * from './event-fields.ts'
-export type { Facts, Reports } from './findings.ts'
+export type { Facts } from './findings.ts'
 export { firstExpected, headlineOf, isLarge, isMeasurement, speedOf } from './headline.ts'
 export { FINDINGS, joinFindings, KIND_FILES, type KindValues } from './kinds/table.ts'
 export * from './load.ts'
 export * from './metrics.ts'
 export * from './outline.ts'
-export { isNeighbourBelowRate, ofLoads, ofMainLoad, wasBuffered } from './own-loads.ts'
-export { endsDisturbed, interruptionsOf } from './pause-bounds.ts'
+export { ofLoads, ofMainLoad, wasBuffered } from './own-loads.ts'
+export { interruptionsOf } from './pause-bounds.ts'
 export { type PossiblePause, roundedSeconds } from './pause-fields.ts'
-export {
-  agentSchema,
-  backInTime,
-  type Figures,
-  figuresSchema,
-  isReleased,
-  lacksBeginning,
-  type OpFailures,
-} from './stage-schema.ts'
+export { agentSchema, backInTime, type Figures, figuresSchema, isReleased, type OpFailures } from './stage-schema.ts'
 export * from './summary-schema.ts'
 export * from './timeline-fields.ts'
 export * from './verdict.ts'

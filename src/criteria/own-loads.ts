@@ -47,8 +47,3 @@ export function ofMainLoad(stage: StageSummary): StageSummary {
   const main = loads.filter(({ isNeighbour }) => !isNeighbour)
   return main.length === loads.length ? stage : ofLoads(stage, main)
 }
-
-/** Tells whether the neighbour of some agent fell behind its own fixed rate. */
-export function isNeighbourBelowRate({ causes }: StageSummary): boolean {
-  return causes.some(({ code }) => code === 'NEIGHBOUR_BELOW_RATE')
-}

@@ -38,6 +38,8 @@ export function withDiagnosis(overview: Overview, summary: RunSummary): Overview
   const found = [...new Set(causes.map(({ cause }) => cause))].join(', ')
   const [word, text] = found === 'unknown' ? ['CAUSE UNKNOWN', 'the figures blame nobody'] : ['DIAGNOSED', found]
   const verdict = { word, text, mark: tone === 'good' ? '✓' : '!', tone } as const
+  // A diagnosis has weighed the CPUs of each host before it blames anybody.
+  const weighed = bottlenecks.some(isCulprit) ? ['client_had_room'] : []
   // Busy clients look like a shared limit, so it matters if nobody could check them.
   const blamesStorage = bottlenecks.some(({ cause }) => cause === 'shared')
 
@@ -47,7 +49,8 @@ export function withDiagnosis(overview: Overview, summary: RunSummary): Overview
     diagnosis: { causes, tables },
     checks: overview.checks.filter(
       ({ names, tone }) =>
-        names.length > 0 && (tone !== undefined || (blamesStorage && names.includes('client_had_room'))),
+        names.some((name) => !weighed.includes(name)) &&
+        (tone !== undefined || (blamesStorage && names.includes('client_had_room'))),
     ),
     headlines: [],
     answers: [],

@@ -19,7 +19,6 @@ export function overviewInMarkdown(overview: Overview, about: string): string {
     listOf(checks.toReversed().map(({ mark, text }) => `${mark} ${text}`)),
     headlines.map(headlineInMarkdown).join('\n'),
     ...overview.findings.map(({ text }) => escaped(text)),
-    overview.beside === undefined ? '' : tableInMarkdown(overview.beside),
     tableInMarkdown(stages),
     tableInMarkdown(hosts),
     ...answers

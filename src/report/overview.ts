@@ -22,8 +22,7 @@ import { outcomeText } from './causes/outcome.ts'
 import type { ChartedPart } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
 import { eventsShownFor } from './events.ts'
-import { findingsOf } from './finding/findings.ts'
-import { toldBy } from './finding/told.ts'
+import { findingsOf, statementsOf } from './finding/findings.ts'
 import { shownFindings } from './finding/words.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
@@ -32,7 +31,7 @@ import type { Overview, ShownMachines, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { firstReasons, reasonsOf } from './shown-checks.ts'
 import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
-import { inStages, warningsOf, warningText } from './warnings.ts'
+import { inStages, warningText } from './warnings.ts'
 
 /** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
 const REACHED_ALL = 0.98
@@ -68,7 +67,7 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
   const servers = machines?.evidence ?? []
   // The next step of a running sweep may change its finding.
   const findings = isRunning ? [] : findingsOf(summary, servers)
-  const { checks, remarks } = reasonsOf(summary, isRunning, toldBy(findings, servers))
+  const { checks, remarks } = reasonsOf(summary, isRunning, statementsOf(findings, servers))
   // The answer of a curve with a limit is the check `within_limit`, whose line says it.
   const isTold = ({ chosen: { all } }: ChartedPart): boolean => {
     const answer = summary.answers.find(({ sequences }) => sequences.includes(all[0]?.sequence ?? 0))
@@ -77,7 +76,6 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
       new Set(answer?.points.map(({ part }) => part)).size === 1 && !FINDINGS.some((kind) => kind.answer?.(all))
     return isOwn && check !== undefined && !(isRunning && check.result === 'unchecked')
   }
-  const beside = besideTable(summary)
   const overview: Overview = {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
     verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), ...wordsBeside(summary), mark, tone },
@@ -87,7 +85,6 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
     headlines: partsWithLines(parts).flatMap((part) => headlinesOf(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
     findings: shownFindings(findings, summary, servers.length > 0),
     ...(machines && { machines }),
-    ...(beside && { beside }),
     agents: summary.agents.length,
     hosts: hostsTable(parts, summary),
     expectations: expectationsTable(summary.answers),
@@ -95,6 +92,7 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
     stages: resultsTable('Stages', ['stage'], rows),
     tables: [
       ...FINDINGS.flatMap((kind) => kind.table?.(ran) ?? []),
+      besideTable(summary),
       absencesTable(summary),
       interruptedTable(summary),
       actionsTable(ran),
@@ -114,7 +112,6 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
       ...hugePageLines(measured),
       ...reachedLines(parts),
     ],
-    warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
     remarks: remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningText),
   }
   const shown = withDiagnosis(overview, summary)
@@ -129,20 +126,6 @@ function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'u
   const text = stored === '' ? own : `${own} (${stored})`
   const unchecked = onlyUnchecked(summary)
   return unchecked === '' ? { text } : { text, unchecked }
-}
-
-/** Returns the warnings that the run didn't end, and that this agent continued without the others, as far as they apply. */
-function endWarnings({ status, unilateral, notReached, damaged, stages }: RunSummary): string[] {
-  const hasOnlyStopped = status === 'aborted' && !stages.some((one) => one.unilateral)
-  const lacking = notReached.length === 0 ? '' : `. There are no results of ${listed(notReached)}`
-  return [
-    ...(status === 'running' && damaged === undefined
-      ? [`The run didn't end: it was killed, or is still running${lacking}`]
-      : []),
-    ...(unilateral && !hasOnlyStopped
-      ? ['This agent lost the others and continued alone: from then on, results contain only its own work']
-      : []),
-  ]
 }
 
 /** Returns the name, time and description of each stage that only sets up or cleans up. */

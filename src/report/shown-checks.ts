@@ -23,7 +23,7 @@ import { blameOnlyCulprits } from './causes/culprits.ts'
 import { codesOf } from './causes/failures.ts'
 import { isWarning, type Mention, mentionsIn, mentionsOfCheck } from './causes/mentions.ts'
 import { describeEnd, followsEnd, isToldByEnd } from './causes/plan-end.ts'
-import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
+import { type Statement, statementsOfChecks, type Topic, topicsOf } from './causes/topics.ts'
 import { isNoteOfStage } from './headlines.ts'
 import type { ShownCheck } from './shown.ts'
 import { inStages, stageNames, type Warning, warningOf, warningText } from './warnings.ts'
@@ -45,9 +45,15 @@ type Outcome = Pick<Check, 'name' | 'result' | 'verdict'>
 
 /**
  * Returns the lines that give the reasons for a run's verdict, the weightiest last, and the warnings that aren't a reason for it.
- * `isRunning`: the evidence for unchecked checks may still come, so they are left out. `isTold`: another place says it.
+ * `isRunning`: the evidence for unchecked checks may still come, so they are left out. `statements`: what the report says besides
+ * its checks. `isTold`: another place has this very cause.
  */
-export function reasonsOf(run: RunSummary, isRunning: boolean, isTold: (one: Mention) => boolean): Reasons {
+export function reasonsOf(
+  run: RunSummary,
+  isRunning: boolean,
+  statements: readonly Statement[],
+  isTold?: (one: Mention) => boolean,
+): Reasons {
   // The results of a plan don't say which command ran it, and `accept` doesn't take --set barrier. So the advice only names the key.
   const end = isRunning ? '' : describeEnd(run, run.line === undefined ? { barrier: 'barrier' } : {})
   // A condition of a valid measurement only shows if it didn't hold.
@@ -56,20 +62,20 @@ export function reasonsOf(run: RunSummary, isRunning: boolean, isTold: (one: Men
 
   const mentions = mentionsIn(run, checks.filter(hasObjections))
     .filter((one) => one.decides === undefined || isDue(one.decides) || isWarning(one))
-    .filter((one) => !isTold(one) && !isNoteOfStage(one) && !repeatsStages(one, run) && !followsLoss(one, run))
+    .filter((one) => !isTold?.(one) && !isNoteOfStage(one) && !repeatsStages(one, run) && !followsLoss(one, run))
     .filter((one) => end === '' || !isToldByEnd(one, run))
 
   const lines = [...shownReturns(run), ...linesOfWholeChecks(checks.filter(isDue), run)]
   const remarks: Warning[] = []
+  const stated = [...statements, ...statementsOfChecks(run.checks, run.outline)]
 
-  for (const [topic, ...shorter] of withStallsTogether(topicsOf(blameOnlyCulprits(mentions, run), run.stages))) {
+  for (const [topic, ...shorter] of withStallsTogether(
+    topicsOf(blameOnlyCulprits(mentions, run), run.stages, stated),
+  )) {
     if ([topic, ...shorter].some((one) => outcomesOf(one).length > 0)) {
       lines.push(lineOfTopic(topic, run, shorter))
       continue
     }
-
-    // Its check says it in other words, or has found that it did no harm.
-    if (topic.told.every((one) => checkExplaining(one, run) !== undefined)) continue
 
     const own = warningOf(topic, run)
     const warning = { ...own, text: own.text + describeShorter(shorter) }

@@ -196,8 +196,6 @@ export interface Overview {
   readonly headlines: readonly Headline[]
   /** They stand directly below the figures. */
   readonly findings: readonly ShownFinding[]
-  /** Each load alone, and beside its neighbour. Missing if none has run beside one. */
-  readonly beside?: Table
   /** How many agents began the run. Rates are their total, and depths those of one. */
   readonly agents: number
   /** Each limit with its value, also in `checks`. It may have no rows. */
@@ -215,8 +213,6 @@ export interface Overview {
   readonly setUp: readonly { readonly name: string; readonly time: string; readonly description: string }[]
   /** What the storage is, and how much of the load reached it. */
   readonly facts: readonly string[]
-  /** What to know before trusting the numbers, the most important first. */
-  readonly warnings: readonly string[]
   /** The warnings that neither `checks` nor `events` has. */
   readonly remarks: readonly string[]
 }

@@ -1,6 +1,6 @@
 /** The cell "size x depth" of a row. Pure. */
 
-import { wasBuffered } from '../criteria/mod.ts'
+import { type Amount, type StageSummary, wasBuffered } from '../criteria/mod.ts'
 import type { Measurement } from '../results/mod.ts'
 import { formatBytes, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
@@ -15,10 +15,21 @@ export function describeSizeAndDepth(point: Pick<Measurement, 'results' | 'depth
   return wasBuffered(point.results) ? `${sizeAndDepthOf(point)} buffered`.trim() : sizeAndDepthOf(point)
 }
 
-function sizeAndDepthOf({ results, depths = [] }: Pick<Measurement, 'results' | 'depths'>): string {
+/** Tells whether all operations that move data had this size, and the cell has it exactly. Its three digits round 1MB to 977 KiB. */
+export function isSizeOf(amount: Amount | null, results: readonly StageSummary[]): boolean {
+  const { bytes, isOneSize } = sizeIn(results)
+  const inUnit = bytes / 1024 ** Math.floor(Math.log2(bytes) / 10)
+  return isOneSize && amount?.value === bytes && Number(inUnit.toPrecision(3)) === inUnit
+}
+
+function sizeIn(results: readonly StageSummary[]): { bytes: number; isOneSize: boolean } {
   const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
   const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
-  const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
+  return { bytes, isOneSize: Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count) }
+}
+
+function sizeAndDepthOf({ results, depths = [] }: Pick<Measurement, 'results' | 'depths'>): string {
+  const { bytes, isOneSize } = sizeIn(results)
   const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
   const agents = results.flatMap((one) => one.agents).filter(({ lanes = 0 }) => lanes > 0)
   if (agents.length === 0) return size

@@ -65,28 +65,8 @@ export function renderOverview(overview: Overview, look: TableOptions, isBrief =
     [...setUpLine, ...shortFacts(facts)].flatMap((text) => textLines({ text }, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
-    besideLines(overview, look),
     ...lastBlocks(overview, look),
   ])
-}
-
-/** Returns the terminal lines of the table of a run with a neighbour. If the notes of its rows don't fit beside them, they go below. */
-export function besideLines({ beside }: Overview, look: TableOptions): string[] {
-  if (beside === undefined) return []
-
-  const noteAt = beside.columns.findIndex(({ isFixed }) => isFixed)
-  const fits = tableLines(beside, {}, '').every((line) => columnsOf(line) <= widthOf(look))
-  if (fits || noteAt < 0) return tableLines({ ...beside, isExact: true }, look, '')
-
-  const figures = { ...beside, columns: beside.columns.slice(0, noteAt) }
-  const [head = '', ...lines] = tableLines(figures, look, '')
-  return [
-    head,
-    ...beside.rows.flatMap(({ cells }, at) => {
-      const note = cells[noteAt]
-      return [lines[at] ?? '', ...(note?.text ? textLines(note, look, '  ') : [])]
-    }),
-  ]
 }
 
 /** Returns the terminal lines of what the machines did for each measured row. None in a run without `--servers`. */

@@ -7,7 +7,7 @@ import type { CauseValues } from '../work/results/cause-row.ts'
 import { blameOnlyCulprits } from './causes/culprits.ts'
 import { type Mention, mentionsOfIterations, sortAndShorten } from './causes/mentions.ts'
 import { followsEnd } from './causes/plan-end.ts'
-import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
+import { statementsOfChecks, type Topic, topicsOf } from './causes/topics.ts'
 
 export interface Warning extends Sentence {
   readonly code: string
@@ -19,26 +19,22 @@ type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'resumed'>
 
 /** Up to this many agents or iterations are named, else counted. */
 const NAMED_MAX = 3
-const RANKS = { error: 0, warning: 1, limit: 1, note: 2 }
-
-/** Returns the warnings of a run, for the released list `warnings`: errors first, otherwise in the order in which they happened. */
-export function warningsOf(run: RunSummary): Warning[] {
-  const rankOf = ({ code }: Warning): number => RANKS[rowOf(code)?.severity ?? 'warning']
-
-  return [...warningTopics(run).values()].map((topic) => warningOf(topic, run)).sort((a, b) => rankOf(a) - rankOf(b))
-}
 
 /**
  * Groups the causes of all iterations into the topics of warnings, whether a check counts them or not. It is for views that show no checks.
  */
 export function warningTopics(run: RunSummary): Map<string, Topic> {
   const mentions = mentionsOfIterations(run)
-    // For example, saturated CPUs did no harm if a fixed rate was reached without waiting.
-    .filter((one) => (checkExplaining(one, run)?.result ?? 'broken') === 'broken')
     // The verdict already says why the plan ended.
     .filter((one) => run.ending === null || !followsEnd(one) || one.values.reason === undefined)
+  // For example, saturated CPUs did no harm if a fixed rate was reached without waiting.
+  const unbroken = run.checks.filter(({ result }) => result !== 'broken')
 
-  return topicsOf(blameOnlyCulprits(sortAndShorten(mentions), run), run.stages)
+  return topicsOf(
+    blameOnlyCulprits(sortAndShorten(mentions), run),
+    run.stages,
+    statementsOfChecks(unbroken, run.outline),
+  )
 }
 
 /** Returns a warning as one text, with its stages and its advice. */

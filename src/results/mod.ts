@@ -2,7 +2,6 @@
 
 export { describeDamage, type RunSummary, type StageSummary, type TargetOnStorage } from '../criteria/mod.ts'
 export { medianOf } from '../shared/numbers.ts'
-export { roomOfAgents } from './checks/client-had-room.ts'
 export {
   culpritsAmong,
   explainsErrors,
@@ -16,7 +15,7 @@ export { chooseSuspects } from './checks/hosts/rates.ts'
 export { interferenceIn } from './checks/interference.ts'
 export { speedText } from './diagnosis/sentences.ts'
 export { bestSpeed, type Speed, type Trial, totalSpeed, trialsIn } from './diagnosis/trials.ts'
-export { type Curve, curveOf, failedIn, isAlongSizes, isLevelKnee, isSize } from './figures/curves.ts'
+export { curveOf, failedIn, isAlongSizes, isLevelKnee, isSize } from './figures/curves.ts'
 export { byPart, type Measurement, measurementsOf } from './figures/measurement.ts'
 export { joinReadings, linesIn } from './figures/points.ts'
 export { trendsSoFar } from './figures/rates/rate-note.ts'

@@ -392,13 +392,6 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: ['report/compare/sentence', 'names no flag for the former load'],
     taken: [['explanations/sweeps.timed', 'gives a line the load of an older release']],
   },
-
-  // Loads side by side
-  {
-    sentence: ['report/load/beside.ts', 'the client was the limit'],
-    planted: ['lines/beside.timed', 'blames the client if its CPUs were full'],
-    lookAlike: ['lines/beside.timed', 'and not if only the storage was slow'],
-  },
 ]
 
 /** Texts with the same words that explain no measurement: help, and the refusals of a command that can't start. */

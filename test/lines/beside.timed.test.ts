@@ -9,6 +9,7 @@ import { mountFolder } from '../../bench/calibration/storage/folder.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { besideTable } from '../../src/report/load/beside.ts'
+import { conclude } from '../../src/results/verdict/conclude.ts'
 import { Cluster } from '../e2e/cluster.ts'
 import { isRoot } from '../io/helpers.ts'
 import { CROWDED, crowdedLine, expectTableOfLog } from './neighbour-log.ts'
@@ -66,7 +67,7 @@ it('the headline and expect concern the main load, although the neighbour does m
   }
 })
 
-it('a row blames the client if its CPUs were full, and not if only the storage was slow', async () => {
+it('the stage with the neighbour blames the client if its CPUs were full, and not if only the storage was slow', async () => {
   await using cluster = await Cluster.create()
   const bucket = await startBucket(new Service(CROWDED))
   const line = `s3://bucket get --size 4k --count 4 --concurrency 1 --duration 1s --endpoint ${bucket.endpoint} --json`
@@ -78,23 +79,26 @@ it('a row blames the client if its CPUs were full, and not if only the storage w
 
   // The real use of the CPUs depends on the other tests.
   const { summary }: { summary: RunSummary } = JSON.parse(program.stdout)
-  const notesAt = (busy: number): (string | undefined)[] => {
+  const blamedAt = (busy: number): (string | null)[] => {
     for (const stage of summary.stages) {
       stage.causes = []
       for (const agent of stage.agents) {
         if (agent.room) agent.room = { ...agent.room, busy: stage.name === 'get-beside' ? busy : 0.1, throttled: 0 }
       }
     }
-    return besideTable(summary)?.rows.map(({ cells }) => cells[5]?.text) ?? []
+    const broken = conclude(summary).checks.filter(
+      ({ name, result }) => name === 'client_had_room' && result === 'broken',
+    )
+    return broken.map(({ stage }) => stage)
   }
 
-  expect(notesAt(1)).toEqual(['', 'the client was the limit'])
-  expect(notesAt(0.5)).toEqual([undefined, undefined])
+  expect(blamedAt(1)).toEqual(['get-beside'])
+  expect(blamedAt(0.5)).toEqual([])
 
   // One second has too few gets for a p99 in the table.
   for (const op of summary.stages.flatMap(({ ops }) => ops)) op.count *= 100
   for (const op of summary.stages.flatMap(({ loads = [] }) => loads).flatMap(({ ops }) => ops)) op.count *= 100
-  expect(besideTable(summary)?.rows[1]?.cells[3]?.value).toBeGreaterThan(2)
+  expect(besideTable(summary).rows[1]?.cells[3]?.value).toBeGreaterThan(2)
 })
 
 it('with mixed sizes, --repeat and --verify, the command, its report and its page have the same table', async () => {

@@ -6,6 +6,7 @@ import type { Behavior } from '../../bench/calibration/storage/timetable.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { readingIn, type StageSummary } from '../../src/criteria/mod.ts'
 import { besideTable } from '../../src/report/load/beside.ts'
+import { overviewOf } from '../../src/report/mod.ts'
 
 /** Four slots, which the writes of the second neighbour can fill. The times are long, so that a starved machine changes little. */
 export const CROWDED: Behavior = { ms: 100, putMs: 400, slots: 4 }
@@ -36,7 +37,7 @@ function expectLatency(us: number | undefined, { p99Ms }: Truth, what: string): 
 /** Expects the table of a `crowdedLine` to have each load's rate and p99 as `log` has them. */
 export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): void {
   const measured = summary.stages.filter(({ name }) => name.startsWith('randread'))
-  const { rows = [] } = besideTable(summary) ?? {}
+  const { rows } = besideTable(summary)
   expect(rows.map(({ cells }) => cells[0]?.text)).toEqual([
     'randread',
     expect.stringMatching(/^randread beside (write|put) 1 ops\/s$/),
@@ -81,9 +82,6 @@ export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): v
   }
 
   expect(truths[2]?.main.p99Ms).toBeGreaterThan(2 * CROWDED.ms)
-  expect(rows.map(({ cells }) => cells[5]?.text.includes('the neighbour missed its rate'))).toEqual([
-    false,
-    false,
-    true,
-  ])
+  const missed = overviewOf(summary).checks.filter(({ code }) => code === 'NEIGHBOUR_BELOW_RATE')
+  expect(missed.map(({ text }) => text)).toEqual([expect.stringContaining(`(stage ${measured[2]?.name})`)])
 }

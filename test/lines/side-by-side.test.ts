@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../src/criteria/mod.ts'
+import { phaseRows } from '../../src/report/load/phases.ts'
 import { overviewOf, renderPhases } from '../../src/report/mod.ts'
 import { listedLoads } from '../../src/report/page/charts/listed-loads.ts'
 import { usualFigure } from '../../src/report/page/charts/sweep-view.ts'
@@ -27,6 +28,11 @@ it.each([1, 2])(
     expect(text.includes("The rate in a neighbour's name is that of each agent")).toBe(agents > 1)
   },
 )
+
+it('a row only names a size that its cell has rounded', async () => {
+  const { summary } = await summaryOfLine('s3://bucket get --size 4KiB,1MB,1536KiB')
+  expect(phaseRows(summary).map(({ name }) => name)).toEqual(['get', 'get 1MB', 'get'])
+})
 
 it('a line with several targets that has measured nothing says nothing about them', async () => {
   const { summary } = await summaryOfLine('s3://one s3://two get --size 4k')

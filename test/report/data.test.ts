@@ -9,6 +9,7 @@ import { withFewerAgents } from '../../src/report/timeline/fewer-agents.ts'
 import { type ResultFolder, readResults } from '../../src/results/mod.ts'
 import { openResults } from '../results/outlined.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from '../results/samples.ts'
+import { warningsIn } from './said.ts'
 
 const latencies = Array.from({ length: 3000 }, (_, index) => (index + 1) * 1000)
 const works = { seconds: 3, latenciesNs: latencies }
@@ -126,7 +127,7 @@ describe('the report of a run whose leader was lost', () => {
   it('is marked as degraded, with warnings', () => {
     expect(data.overview.verdict.text).toBe('doubtful')
     expect(data.stages.map(({ outcome }) => outcome)).toEqual(['complete', 'degraded', 'degraded'])
-    expect(data.overview.warnings[0]).toBe("alpha was lost. Results don't include it (stages read, clean)")
+    expect(warningsIn(data.overview)).toContain("alpha was lost. Results don't include it (stages read, clean)")
     expect(data.events.map(({ text }) => text).join('\n')).toMatch(
       /Leader: alpha\n[\s\S]*beta became leader \(term 2\)/,
     )
@@ -225,9 +226,9 @@ describe('the report of an aborted plan', () => {
 
   it('contains each warning once', () => {
     expect(data.reason).toBe('all_or_nothing: agent-2 failed')
-    expect(data.overview.warnings).toEqual([
+    expect(warningsIn(data.overview)).toEqual([
       "Results don't include agent-1, agent-10 (stage fill)",
-      'agent-2 failed: no luck (stage fill)',
+      'Stage fill failed on agent-2: no luck. [FAILED]',
     ])
   })
 })

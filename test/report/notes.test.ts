@@ -2,14 +2,15 @@
 
 import { expect, it } from 'vitest'
 import { overviewOf } from '../../src/report/mod.ts'
-import { warningsOf } from '../../src/report/warnings.ts'
-import { withDamage } from '../../src/results/mod.ts'
+import { warningOf, warningTopics } from '../../src/report/warnings.ts'
+import { type RunSummary, withDamage } from '../../src/results/mod.ts'
 import { type AgentCause, causeOf, withCauses } from '../../src/work/results/causes.ts'
 import type { StageResult } from '../../src/work/types.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 
 const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)
 const told = (...found: readonly AgentCause[]) => withCauses({ warnings: [], limits: [] }, found)
+const warningsOf = (run: RunSummary) => [...warningTopics(run).values()].map((topic) => warningOf(topic, run))
 const READ = 'name: read, type: execute'
 
 it('"all agents" has no capital within a sentence, also if one of several pauses stands for the others', () => {
@@ -80,8 +81,8 @@ it.each([causeOf('CPU_SATURATED', {}), causeOf('THREAD_BUSY', { percent: 99 })])
     const shown = (waited: { waitedMs?: number }) => {
       const room = { cpus: 2, hostCpus: 2, busy: 0.5, quota: null, throttled: 0, ...waited }
       const summary = summaryOf(planOf(READ), [gets(10, 1, { room, ...told(found) })])
-      const { checks, remarks, warnings } = overviewOf(summary)
-      return [summary.verdict, checks.flatMap(({ names }) => names), remarks, warnings.length]
+      const { checks, remarks } = overviewOf(summary)
+      return [summary.verdict, checks.flatMap(({ names }) => names), remarks, warningsOf(summary).length]
     }
     expect(shown({ waitedMs: 2 })).toEqual(['passed', [], [], 0])
     expect(shown({})).toEqual(['doubtful', ['client_had_room'], [], 1])

@@ -8,6 +8,7 @@ import type { ShownAnswer } from '../../src/report/shown.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
 import { resultOfLoads } from '../results/loads.ts'
 import { cleanRun, type Iteration, slowHostRun, stagedRun, troubledRun } from './made-up-reports.ts'
+import { warningsIn } from './said.ts'
 import { usualChart } from './usual-chart.ts'
 
 const rates = (...all: readonly number[]): Iteration[] => all.map((perSecond) => ({ perSecond }))
@@ -104,7 +105,7 @@ it('a run that was killed says so, and a live one does not', () => {
   const { summary } = stagedRun('repeat: 3', rates(100))
   expect(renderTable(summary)).toContain("The run didn't end")
   expect(overviewOf(summary).verdict.text).toBe('unfinished')
-  expect(overviewOf(summary, true)).toMatchObject({ verdict: { text: 'running' }, warnings: [] })
+  expect(overviewOf(summary, true)).toMatchObject({ verdict: { text: 'running' }, checks: [], remarks: [] })
 })
 
 it('a run of one agent never counts its agents in the plural, or as a share', () => {
@@ -203,15 +204,15 @@ it('the answer of an audit is one line, and its examples are never cut', async (
 })
 
 it('says each warning once, the message first and the stages after it', async () => {
-  expect(overviewOf((await slowHostRun()).summary).warnings).toEqual([
-    '15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU) (stage read)',
+  expect(warningsIn(overviewOf((await slowHostRun()).summary))).toEqual([
     'host-5 was 35 to 36 % slower than the median agent (stages read, mixed)',
+    '15 of 16 agents (all but host-1) were stalled for 2.3 to 3.7 s (suspended or starved of CPU) (stage read)',
   ])
 })
 
 it('names lost agents, even if they are many', () => {
   const { summary } = stagedRun('duration: 10s', [{ perSecond: 5, agents: [...'abcdef'] }], [...'abcdefghij'])
-  expect(overviewOf(summary).warnings[0]).toContain('g, h, i, j were lost')
+  expect(warningsIn(overviewOf(summary))[0]).toContain('g, h, i, j were lost')
 })
 
 it("the storage line doesn't say direct:// if a load was buffered", async () => {

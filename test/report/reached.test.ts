@@ -8,6 +8,7 @@ import { conclude } from '../../src/results/verdict/conclude.ts'
 import type { DeviceTraffic, OpStats } from '../../src/work/results/result-schema.ts'
 import { notices, refusal } from '../plan/helpers.ts'
 import { cleanRun } from './made-up-reports.ts'
+import { warningsIn } from './said.ts'
 
 const GIB = 1 << 30
 
@@ -71,12 +72,11 @@ describe('the terminal and the report', () => {
     )
     const summary = conclude({ ...folder.summary, stages })
     expect(renderTable(summary).match(new RegExp(words, 'gm'))).toHaveLength(1)
-    const {
-      overview: { warnings },
-      notes,
-    } = reportOf({ ...folder, summary }, { madeBy: 'a test' })
+    const { overview, notes } = reportOf({ ...folder, summary }, { madeBy: 'a test' })
     expect(
-      [...warnings.map((text) => `   ! ${text}`), ...notes.map((text) => text.replace(/\.$/, ''))].join('\n'),
+      [...warningsIn(overview).map((text) => `   ! ${text}`), ...notes.map((text) => text.replace(/\.$/, ''))].join(
+        '\n',
+      ),
     ).toMatch(words)
   })
 

@@ -4,6 +4,7 @@ import { deepStrictEqual } from 'node:assert'
 import process from 'node:process'
 import { CAUSES, CHECKS, type RunSummary } from '../../src/criteria/mod.ts'
 import { overviewOf } from '../../src/report/mod.ts'
+import { warningTopics } from '../../src/report/warnings.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
 import { IO_CAUSES } from '../../src/work/results/causes.ts'
 
@@ -34,9 +35,15 @@ function reworded<Made>(wordsAt: (at: number) => string, make: () => Made): Made
 /** All that is decided or grouped, without the words. */
 function decidedIn(summary: RunSummary) {
   const shown = [false, true].map((isLive) => {
-    const { verdict, checks, warnings, remarks, headlines } = overviewOf(summary, isLive)
+    const { verdict, checks, remarks, headlines } = overviewOf(summary, isLive)
     const lines = checks.map(({ text: _, ...line }) => line)
-    return [verdict, lines, warnings.length, remarks.length, headlines.map((one) => [one.isStated, one.notes.length])]
+    return [
+      verdict,
+      lines,
+      warningTopics(summary).size,
+      remarks.length,
+      headlines.map((one) => [one.isStated, one.notes.length]),
+    ]
   })
   return {
     verdict: summary.verdict,

@@ -3,7 +3,7 @@
  * the line about the culprit stands for them. It only does if the figures show that nothing else had such trouble. Pure.
  */
 
-import { type Cause, checksOf, isCulprit, type RunSummary, rowOf, type StageSummary } from '../../criteria/mod.ts'
+import { type Cause, isCulprit, type RunSummary, type StageSummary } from '../../criteria/mod.ts'
 import { culpritsAmong, explainsErrors, explainsWaits, isFailingHost, namesCulprit, roleOf } from '../../results/mod.ts'
 import type { Mention } from './mentions.ts'
 
@@ -20,7 +20,7 @@ export function blameOnlyCulprits(mentions: readonly Mention[], run: RunSummary)
 
   if (run.bottlenecks?.some(isCulprit)) {
     const culprits = culpritsAmong(run.stages.flatMap(({ causes }) => causes))
-    return mentions.filter((mention) => !isToldByDiagnosis(mention, stageOf(mention), culprits))
+    return mentions.filter((mention) => !followsFrom(culprits, mention, stageOf(mention)))
   }
 
   // Lines about a guilty host name nobody else, so only endpoints and paths matter here.
@@ -42,10 +42,7 @@ function isNamedByErrors(mention: Mention, stage: StageSummary | undefined): boo
   return stage?.causes.some(({ values }) => values.onlyOn === mention.agents[0]) === true
 }
 
-function isToldByDiagnosis(mention: Mention, stage: StageSummary | undefined, culprits: readonly Cause[]): boolean {
-  // A diagnosis has weighed the CPUs of each host before it blames anybody.
-  const isOfClient = [...checksOf(mention), ...(rowOf(mention.code)?.explainedBy ?? [])].includes('client_had_room')
-  if (namesCulprit(mention) || isOfClient) return true
+function followsFrom(culprits: readonly Cause[], mention: Mention, stage: StageSummary | undefined): boolean {
   if (stage === undefined) return false
 
   const role = roleOf(mention, stage)

@@ -4,7 +4,7 @@ import {
   type Check,
   isExpectation,
   isRequirement,
-  type RunSummary,
+  type Outline,
   rowOf,
   type StageSummary,
   weightOf,
@@ -20,11 +20,24 @@ export interface Topic {
   readonly explained: readonly Mention[]
 }
 
+/** Something that a report says outside the lines of causes: a check, the limit in a finding, or a doubt in a record. */
+export interface Statement {
+  /** As `explainedBy` names it. */
+  readonly name: string
+  /** The iterations that it is about. Missing if it is about the whole run. */
+  readonly sequences?: readonly number[]
+}
+
 /**
  * Groups causes into topics, one for each line of a report. A topic has the causes that its line states (`told`), and their consequences,
- * which get no line of their own (`explained`). The same topic has the same key in any run.
+ * which get no line of their own (`explained`). The same topic has the same key in any run. A cause that one of `statements` explains is
+ * left out with its consequences, unless it lowers the verdict.
  */
-export function topicsOf(mentions: readonly Mention[], stages: readonly StageSummary[]): Map<string, Topic> {
+export function topicsOf(
+  mentions: readonly Mention[],
+  stages: readonly StageSummary[],
+  statements: readonly Statement[] = [],
+): Map<string, Topic> {
   const byCode = Map.groupBy(mentions, ({ code }) => code)
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
 
@@ -35,7 +48,9 @@ export function topicsOf(mentions: readonly Mention[], stages: readonly StageSum
     const explanation = explanationOf(mention, candidates, bySequence.get(mention.sequence ?? 0))
     return explanation === undefined ? mention : rootOf(explanation)
   }
-  const rooted = mentions.map((mention) => ({ mention, root: rootOf(mention) }))
+  const rooted = mentions
+    .map((mention) => ({ mention, root: rootOf(mention) }))
+    .filter(({ mention, root }) => lowersVerdict(mention) || ![mention, root].some((one) => isStated(one, statements)))
 
   const topics = new Map<string, Topic>()
   for (const [key, own] of Map.groupBy(rooted, ({ root }) => topicKeyOf(root))) {
@@ -71,7 +86,7 @@ function explanationOf(
 }
 
 /** Tells whether this cause decides a check, and makes its verdict worse than "passed". */
-export function lowersVerdict(mention: Mention): boolean {
+function lowersVerdict(mention: Mention): boolean {
   return mention.decides !== undefined && weightOf(mention) !== 'passed'
 }
 
@@ -89,16 +104,15 @@ function isAsSlowAsPauses({ code, values }: Mention, { causes, seconds }: StageS
   return affectedShare <= BACKLOG_FACTOR * pausedShare
 }
 
-/**
- * Returns the check of the same stage that explains a cause (`explainedBy` in the table of causes), if there is one. That check decides
- * whether the cause matters, and says it in its own words.
- */
-export function checkExplaining({ code, sequence }: Mention, { outline, checks }: RunSummary): Check | undefined {
-  const names = rowOf(code)?.explainedBy
-  if (names === undefined) return undefined
+function isStated({ code, sequence = 0 }: Mention, statements: readonly Statement[]): boolean {
+  const names = rowOf(code)?.explainedBy ?? []
+  return statements.some(({ name, sequences }) => names.includes(name) && (sequences?.includes(sequence) ?? true))
+}
 
-  const stage = outline.stages.find(({ iterations }) => iterations.some((one) => one.sequence === sequence))
-  return checks.find((check) => check.stage === stage?.name && names.includes(check.name))
+/** Returns checks as statements about their stages. A check says a cause in its own words, or has found that it did no harm. */
+export function statementsOfChecks(checks: readonly Check[], { stages }: Outline): Statement[] {
+  const planned = new Map(stages.map(({ name, iterations }) => [name, iterations.map(({ sequence }) => sequence)]))
+  return checks.map(({ name, stage }) => ({ name, sequences: planned.get(stage ?? '') ?? [] }))
 }
 
 /** Causes with the same key share a line. */

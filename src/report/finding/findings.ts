@@ -12,6 +12,7 @@ import {
   withoutParts,
 } from '../../criteria/mod.ts'
 import { curveOf, type Finding, findingOf, type ServerEvidence, type Step } from '../../results/mod.ts'
+import type { Statement } from '../causes/topics.ts'
 import { partInWords } from '../study/load-words.ts'
 import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { varyingParts } from '../study/varying.ts'
@@ -52,6 +53,20 @@ export function findingsOf(summary: RunSummary, servers: readonly ServerEvidence
     },
   )
   return summary.bottlenecks === undefined ? findings : besideDiagnosis(findings, summary)
+}
+
+/** Returns what the findings name as limits, and where the servers' counters show what became of the load. */
+export function statementsOf(findings: readonly StageFinding[], servers: readonly ServerEvidence[]): Statement[] {
+  const answered = [
+    ...servers.filter(({ hasDiskTraffic }) => hasDiskTraffic),
+    ...findings.filter(({ cache }) => cache?.of === 'servers'),
+  ]
+  return [
+    ...findings.flatMap(({ swept, limits }) =>
+      limits.map((one) => ({ name: limitInJson(one).code, sequences: swept })),
+    ),
+    ...answered.map(({ sequences }) => ({ name: 'server_counters', sequences })),
+  ]
 }
 
 /** Returns the findings as `--json` has them. */

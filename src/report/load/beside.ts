@@ -1,29 +1,15 @@
 /** The table of a run with a neighbour: each load alone, and then beside each value of the neighbour. Pure. */
 
-import {
-  hasNeighbourIn,
-  isNeighbourBelowRate,
-  type Load,
-  type Outline,
-  type Reading,
-  type RunSummary,
-  readingIn,
-} from '../../criteria/mod.ts'
-import { roomOfAgents } from '../../results/mod.ts'
-import { formatMeasured } from '../../shared/format.ts'
-import { parseByteRate } from '../../shared/quantities.ts'
+import { countOf, hasNeighbourIn, type RunSummary, readingIn, withoutParts } from '../../criteria/mod.ts'
+import { formatCount } from '../../shared/format.ts'
 import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
-import { bytesPerSecondOf, RATE_SHARE_MIN } from '../../work/rates.ts'
 import { tellingReading } from '../percentiles.ts'
 import type { Cell, Column, Row, Table } from '../shown.ts'
-import { neighbourInBrief, partInWords } from '../study/load-words.ts'
+import { partInWords } from '../study/load-words.ts'
 import { loadsApart } from '../study/loads-apart.ts'
 import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
-import { varyingParts } from '../study/varying.ts'
-
-const MIB = 2 ** 20
-/** The cell of a figure that wasn't measured. */
-const UNKNOWN: Cell = { text: '-' }
+import { pointRows } from '../study/rows.ts'
+import { valueCell } from '../tables.ts'
 
 const COLUMNS: readonly Column[] = [
   { title: 'phase', isText: true, hint: 'The load, and its neighbour with the fixed rate of each agent' },
@@ -33,113 +19,49 @@ const COLUMNS: readonly Column[] = [
   { title: 'p99 against alone', unit: 'ratio', hint: 'The p99 of this row, divided by the p99 without the neighbour' },
   { title: 'neighbour reached', hint: 'The rate of the neighbour, on all agents together' },
 ]
-const NOTE: Column = { title: 'note', isText: true, isFixed: true }
 
 /**
  * Returns the table that compares each load alone with the same load beside its neighbour. Its figures are those of the main load. It has
- * the column `note` only if a row needs it. Undefined if no load has run beside a neighbour.
+ * no rows if no load has run beside a neighbour.
  */
-export function besideTable(summary: RunSummary): Table | undefined {
-  if (!summary.outline.stages.some(({ iterations }) => iterations.some(hasNeighbourIn))) return undefined
+export function besideTable(summary: RunSummary): Table {
+  const hasAny = summary.outline.stages.some(({ iterations }) => iterations.some(hasNeighbourIn))
+  const measured = (hasAny ? loadedPoints(summary) : []).filter(
+    ({ isLoadKnown, results }) => isLoadKnown && results.length > 0,
+  )
+  const phases = new Set(measured.flatMap(({ phase, neighbour }) => (neighbour === null ? [] : phase)))
+  const points = measured.filter(({ phase }) => phases.has(phase))
 
-  const measured = loadedPoints(summary).filter(({ isLoadKnown, results }) => isLoadKnown && results.length > 0)
-  const phases = [...Map.groupBy(measured, ({ phase }) => phase).values()]
-  const rows = phases
-    .filter((points) => points.some(({ neighbour }) => neighbour !== null))
-    .flatMap((points) => rowsOfPhase(points, summary.outline))
-  if (rows.length === 0) return undefined
-
-  const hasNotes = rows.some(({ cells }) => cells[COLUMNS.length]?.text !== '')
-  if (hasNotes) return { title: 'Beside a neighbour', columns: [...COLUMNS, NOTE], rows }
-  return {
-    title: 'Beside a neighbour',
-    columns: COLUMNS,
-    rows: rows.map(({ cells }) => ({ cells: cells.slice(0, -1) })),
-  }
-}
-
-/** Each main load has its rows together, in the order of the plan. */
-function rowsOfPhase(points: readonly LoadedPoint[], outline: Outline): Row[] {
-  const mainOf = ({ load: { beside: _, ...load } }: LoadedPoint): Load => load
-  const varying = varyingParts([points.map((point) => ({ ...point, load: mainOf(point) }))])
-
-  return [...Map.groupBy(points, (point) => keyOf(mainOf(point))).values()].flatMap((own) => {
-    const alone = own.find(({ neighbour }) => neighbour === null)
-    return own.map((point) => {
-      const words = varying.toReversed().map((part) => partInWords(part, point.load[part]))
-      const beside = point.neighbour && partInWords('beside', neighbourInBrief(point.neighbour, outline))
-      const name = [point.phase, words.join(', '), beside].filter(Boolean).join(' ')
-      return { cells: [{ text: name }, ...figuresOf(point, alone)] }
-    })
+  const rows = pointRows(points, summary.outline).map(({ point, parts }): Row => {
+    const words = parts.map((part) => partInWords(part, point.load[part]))
+    const own = [valueCell(readingIn(point.metrics, 'ops')?.value, 'ops/s'), valueCell(p99Of(point), 'us')]
+    const against = point.neighbour === null ? [{ text: '' }, { text: '' }] : [ratioOf(point, points), reachedBy(point)]
+    return { cells: [{ text: [point.phase, ...words].join(' ') }, ...own, ...against] }
   })
+  return { title: 'Beside a neighbour', isExact: true, columns: COLUMNS, rows }
 }
 
-/** The metrics of a stage with a neighbour are those of its main load. */
-function figuresOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell[] {
-  const own = [cellOf(readingIn(point.metrics, 'ops')), cellOf(tellingReading(point, 'p99'))]
-  const { neighbour } = point
-  if (neighbour === null) return [...own, { text: '' }, { text: '' }, noteOf(point, false)]
+function p99Of(point: LoadedPoint | undefined): number | undefined {
+  return point && tellingReading(point, 'p99')?.value
+}
 
-  const { metrics = [] } = loadsApart(point).find(({ name }) => name === NEIGHBOUR_NAME)?.point ?? {}
-  const countsOps = Number(neighbour.io_rate) > 0 || readingIn(metrics, 'throughput') === undefined
-  const reached = readingIn(metrics, countsOps ? 'ops' : 'throughput')
-  const isMissed = missesRate(reached, neighbour, point)
+/** Divides the p99 of a point by that of the same load alone: "1.6 x", "42 x". */
+function ratioOf(point: LoadedPoint, all: readonly LoadedPoint[]): Cell {
+  const main = keyOf(withoutParts(point.load, ['beside']))
+  const alone = all.find(({ phase, load }) => phase === point.phase && keyOf(load) === main)
+  const [own, usual] = [point, alone].map(p99Of)
+  if (own === undefined || !usual) return { text: '-' }
 
-  return [...own, ratioOf(point, alone), rateCell(reached), noteOf(point, isMissed)]
+  const value = own / usual
+  return { text: `${value < 9.95 ? value.toFixed(1) : formatCount(Math.round(value))} x`, value }
 }
 
 /** One neighbour may have a rate in ops/s and another in MiB/s, so the cell has the unit. */
-function rateCell(reading: Reading | undefined): Cell {
-  if (reading === undefined) return UNKNOWN
+function reachedBy(point: LoadedPoint): Cell {
+  const { metrics = [], load } = loadsApart(point).find(({ name }) => name === NEIGHBOUR_NAME)?.point ?? {}
+  const inBytes = countOf(load?.io_rate) === undefined ? readingIn(metrics, 'throughput') : undefined
+  const { value, unit = 'ops/s' } = inBytes ?? readingIn(metrics, 'ops') ?? {}
 
-  const { text, ...rate } = cellOf(reading)
-  return { ...rate, text: reading.unit === 'ops/s' ? `${text} ops/s` : text, unit: reading.unit }
-}
-
-function cellOf(reading: Reading | undefined): Cell {
-  return reading === undefined ? UNKNOWN : { text: formatMeasured(reading.value, reading.unit), value: reading.value }
-}
-
-/** "1.6 x", "42 x". */
-function ratioOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell {
-  const [own, usual] = [point, alone].map((one) => one && tellingReading(one, 'p99')?.value)
-  if (own === undefined || !usual) return UNKNOWN
-
-  const value = own / usual
-  return { text: `${value < 9.95 ? value.toFixed(1) : Math.round(value).toLocaleString('en-US')} x`, value }
-}
-
-/** `load` has the fixed rate of each agent, if any. `reached` is that of all agents, in the same kind of unit. */
-function missesRate(reached: Reading | undefined, load: Load, point: LoadedPoint): boolean {
-  if (load.io_rate === undefined) return false
-
-  // A lost agent takes its share of the rate with it. Then only the agents know whether they have kept theirs.
-  if (point.results.some(({ missing, partial }) => missing.length + partial.length > 0)) {
-    return point.results.some(isNeighbourBelowRate)
-  }
-
-  const inBytes = parseByteRate(load.io_rate)
-  const ofAgent = inBytes === undefined ? Number(load.io_rate) : bytesPerSecondOf(inBytes) / MIB
-  return (reached?.value ?? 0) < RATE_SHARE_MIN * ofAgent * agentsOfNeighbour(point)
-}
-
-/** A plan may give the neighbour only some agents. */
-function agentsOfNeighbour({ results }: LoadedPoint): number {
-  const counts = results.map(
-    ({ agents }) => agents.filter(({ loads }) => loads?.some(({ name }) => name === NEIGHBOUR_NAME)).length,
-  )
-  return Math.max(1, ...counts)
-}
-
-/** Says why a row doesn't show what the storage does beside the planned neighbour. Empty if it does. */
-function noteOf({ results, isWhole }: LoadedPoint, isMissed: boolean): Cell {
-  const notes = [
-    ...(isMissed ? ['the neighbour missed its rate'] : []),
-    ...(results.some((one) => roomOfAgents(one).includes('broken')) ? ['the client was the limit'] : []),
-    ...(results.some(({ ops }) => ops.some(({ errors }) => errors > 0)) ? ['operations failed'] : []),
-    ...(!isWhole || results.some(({ missing, partial, absent }) => missing.length + partial.length + absent.length > 0)
-      ? ['work is missing']
-      : []),
-  ]
-  return notes.length === 0 ? { text: '' } : { text: notes.join('; '), tone: 'warning' }
+  const cell = valueCell(value, unit)
+  return value === undefined ? cell : { ...cell, text: unit === 'ops/s' ? `${cell.text} ops/s` : cell.text, unit }
 }

@@ -1,23 +1,21 @@
 /** The table of `paceline load`: a row for each phase and load. Pure. */
 
-import { LANES, metricOf, type RunSummary, readingIn, speedOf, wasBuffered } from '../../criteria/mod.ts'
+import { amountOf, LANES, metricOf, type RunSummary, readingIn, speedOf, wasBuffered } from '../../criteria/mod.ts'
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
-import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
 import { storageLines } from '../overview.ts'
 import { tellingReading } from '../percentiles.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
-import { describeSizeAndDepth } from '../size-and-depth.ts'
-import { neighbourInBrief, partInWords } from '../study/load-words.ts'
+import { describeSizeAndDepth, isSizeOf } from '../size-and-depth.ts'
+import { partInWords } from '../study/load-words.ts'
 import { loadsApart } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
-import { inOrder, varyingParts } from '../study/varying.ts'
+import { type PointRow, pointRows } from '../study/rows.ts'
 import {
-  besideLines,
   checkLines,
   eventLines,
   findingLines,
@@ -28,6 +26,7 @@ import {
   textLines,
   warningLines,
 } from '../terminal-text.ts'
+import { besideTable } from './beside.ts'
 import { blockSizesIn, noteOnEnds, notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
 
 const RATES = ['ops', 'throughput']
@@ -79,7 +78,7 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
     ].flatMap((line) => textLines(line, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
-    besideLines(overview, look),
+    tableLines(besideTable(summary), look, ''),
     checkLines(checks, look),
   ])
 }
@@ -118,67 +117,55 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
   const parts = new Map(partsOf(summary).map((part) => [part.name, part]))
   const measured = loadedPoints(summary).filter(({ isLoadKnown, results }) => isLoadKnown && results.length > 0)
 
-  return [...Map.groupBy(measured, ({ phase }) => phase)].flatMap(([phase, points]) => {
-    const stepped = points.flatMap(({ steps }) => steps.map(({ setting }) => setting))
-    const varying = varyingIn?.(phase) ?? varyingParts([points], [...new Set(stepped)])
-
-    return inOrder(points, varying).flatMap((point) => {
-      const part = parts.get(point.part)
-      const beside = point.neighbour && { beside: neighbourInBrief(point.neighbour, summary.outline) }
-      return part === undefined ? [] : rowsOf(part, { ...point, load: { ...point.load, ...beside } }, varying)
-    })
+  return pointRows(measured, summary.outline, varyingIn).flatMap((row) => {
+    const part = parts.get(row.point.part)
+    return part === undefined ? [] : rowsOf(part, row)
   })
 }
 
 /** Different loads have rows of their own, and no total. The notes of the measurement follow its last row. */
-function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
+function rowsOf(part: ChartedPart, { point, parts }: PointRow): PhaseRow[] {
   const chosen = { ...point, steps: [] }
   const alone = { ...part, points: [point], chosen, judged: chosen, headline: speedOf(point), statement: '' }
   const { notes } = headlineLine(alone, notesOf(alone))
 
   const loads = loadsApart(point)
-  const rowsOfOne = ({ name, point: own }: (typeof loads)[number]): PhaseRow[] => {
-    const { neighbour } = point
-    if (neighbour === null) return rowsOfLoad(own, varying, name)
-    if (name !== NEIGHBOUR_NAME) return rowsOfLoad(own, varying, loads.length > 2 ? name : undefined)
-    // The row above has the phase.
-    const differs = neighbour.buffered !== undefined && point.load.buffered === undefined
-    return rowsOfLoad({ ...own, phase: `  ${name}`, load: neighbour }, differs ? ['buffered'] : [], undefined, '    ')
-  }
-  const rows = loads.length === 0 ? rowsOfLoad(point, varying) : loads.flatMap(rowsOfOne)
+  const rows =
+    loads.length === 0
+      ? rowsOfLoad(point, nameOf(point, parts))
+      : loads.flatMap(({ name, point: own }) =>
+          rowsOfLoad(own, `${nameOf({ ...own, load: point.load }, parts)}: ${printable(name)}`),
+        )
   return rows.map((row) => (row === rows.at(-1) ? { ...row, notes: [...row.notes, ...notes] } : row))
 }
 
+/** Names a row by its phase, and by those of `parts` that its cell "size x depth" doesn't have. */
+function nameOf({ phase, load, results }: LoadedPoint, parts: readonly string[]): string {
+  const isInCell = (part: string): boolean =>
+    LANES.includes(part) ||
+    (part === 'buffered' && wasBuffered(results)) ||
+    (part.endsWith('size') && isSizeOf(amountOf(load[part]), results))
+
+  const words = parts
+    .filter((part) => !isInCell(part))
+    .map((part) => (part in SHORT_WORDS ? `${SHORT_WORDS[part]}${load[part]}` : partInWords(part, load[part])))
+  return [phase, ...words].join(' ')
+}
+
 /** A mix has its total first, and then each operation and block size. The targets follow, if the line has several. */
-function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: string, indent = '  '): PhaseRow[] {
-  const { metrics, results, phase } = point
-  const load = describeSizeAndDepth(point)
-
-  const words = varying.toReversed().flatMap((key) => {
-    const value = point.load[key]
-    const isInLoad =
-      LANES.includes(key) ||
-      (key === 'buffered' && wasBuffered(results)) ||
-      (key.endsWith('size') && load.replace(' ', '').startsWith(`${value}`))
-    if (value === undefined || isInLoad) return []
-    return key in SHORT_WORDS ? SHORT_WORDS[key] + value : partInWords(key, value)
-  })
-
+function rowsOfLoad(point: LoadedPoint, name: string): PhaseRow[] {
+  const { metrics, results } = point
   const figureOf = (op: string | null) => (metric: string) => {
     const reading = tellingReading(point, metric, op)
     return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
   }
-  const total = {
-    name: [phase, ...words].join(' ') + (name === undefined ? '' : `: ${printable(name)}`),
-    load,
-    figure: figureOf(null),
-  }
+  const total = { name, load: describeSizeAndDepth(point), figure: figureOf(null) }
 
   const ops = [...new Set(results.flatMap((stage) => stage.ops.map(({ op }) => op)))]
   const targets = point.load.targets === undefined ? [] : targetsIn(results)
   const rows = [
     total,
-    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: indent + op, load: '', figure: figureOf(op) })),
+    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: `  ${op}`, load: '', figure: figureOf(op) })),
     ...[...blockSizesIn(results), ...targets].map(rowOfTarget),
   ]
 

@@ -1,15 +1,15 @@
 /** Works out what the machines did for each measured row of a run, from a stream of their readings. Pure. */
 
-import { LANES, type Outline, type RunSummary, readingIn, type StageSummary } from '../../criteria/mod.ts'
+import { LANES, type RunSummary, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { type Delivery, isSamePart, type ServerEvidence, type ServerLimit } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import { countsInTotals, transferOf } from '../../work/operations.ts'
 import { REACHED_MIN } from '../../work/results/evidence.ts'
-import { neighbourInBrief, partInWords } from '../study/load-words.ts'
+import { partInWords } from '../study/load-words.ts'
 import { hasSeveralLoads } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
-import { inOrder, varyingParts } from '../study/varying.ts'
+import { type PointRow, pointRows } from '../study/rows.ts'
 import type { TimedStage } from '../window/run-times.ts'
 import { limitsOf } from './limits.ts'
 import { ownTimesOf } from './own-times.ts'
@@ -50,9 +50,10 @@ export class MeasuredMachines {
         results.some(({ sequence }) => times.has(sequence)),
     )
 
-    this.#rows = namedInOrder(points, summary.outline).map(({ point, name }) => {
+    this.#rows = pointRows(points, summary.outline).map((row) => {
+      const { point } = row
       const tally = new MachineTally(point.results.flatMap(({ sequence }) => times.get(sequence) ?? []))
-      return { point, name, tally }
+      return { point, name: nameOf(row), tally }
     })
     const start = stages[0]?.from ?? 0
     const idle = { from: start - IDLE_MS, until: start }
@@ -72,21 +73,10 @@ export class MeasuredMachines {
   }
 }
 
-/** The order is that of the table of results. */
-function namedInOrder(points: readonly LoadedPoint[], outline: Outline): { point: LoadedPoint; name: string }[] {
-  return [...Map.groupBy(points, ({ phase }) => phase)].flatMap(([phase, own]) => {
-    const stepped = own.flatMap(({ steps }) => steps.map(({ setting }) => setting))
-    const varying = varyingParts([own], [...new Set(stepped)])
-    const told = varying.filter((part) => part === 'jobs' || ![...LANES, 'beside'].includes(part)).toReversed()
-
-    return inOrder(own, varying).map((point) => {
-      const words = told.flatMap((part) => (part in point.load ? wordsOf(part, point) : []))
-      const name = [phase, ...words].join(' ')
-      if (point.neighbour !== null)
-        return { point, name: `${name} beside ${neighbourInBrief(point.neighbour, outline)}` }
-      return { point, name: hasSeveralLoads(point) ? `${name}, all loads` : name }
-    })
-  })
+/** The depth has a column of its own. */
+function nameOf({ point, parts }: PointRow): string {
+  const words = parts.filter((part) => part === 'jobs' || !LANES.includes(part)).map((part) => wordsOf(part, point))
+  return [point.phase, ...words].join(' ') + (hasSeveralLoads(point) ? ', all loads' : '')
 }
 
 /** The steps of a search only have numbers in the plan, and their results have the rates. */

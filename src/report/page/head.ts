@@ -7,7 +7,7 @@ import type { ReportData } from '../types.ts'
 import { type Child, h, list, section } from './dom.ts'
 import { lineList } from './results.ts'
 import { copyButton } from './share.ts'
-import { resultsTable, toned } from './table.ts'
+import { toned } from './table.ts'
 import { firstOf, folded } from './view.ts'
 
 /** Further stages are shown on request. */
@@ -72,7 +72,7 @@ function losses({ agents }: ReportData): HTMLElement[] {
 }
 
 /** Draws the headline of each stage, what limited them, and the reasons for the verdict, the weightiest first. Nothing without any. */
-export function answerSection({ overview: { checks, reasons, headlines, findings, beside } }: ReportData): Child {
+export function answerSection({ overview: { checks, reasons, headlines, findings } }: ReportData): Child {
   const [shown, button] = firstOf('headlines', headlines, HEADLINES_SHOWN, plural(headlines.length, 'stage'))
   const hasMore = reasons.some(({ isRest }) => isRest) || checks.length > reasons.length
   const all = (): Child => h('ul', { class: 'checks' }, checks.toReversed().map(checkItem))
@@ -81,7 +81,6 @@ export function answerSection({ overview: { checks, reasons, headlines, findings
     h(
       'section',
       { id: 'answer', 'aria-label': 'Figures and checks' },
-      beside && resultsTable(beside),
       list('headlines', shown.map(headlineItem)),
       button,
       findings.length > 0 && h('ul', { class: 'findings' }, findings.map(findingItem)),

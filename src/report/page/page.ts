@@ -84,10 +84,10 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
 }
 
 /** Tells whether the answer leaves room for the timeline below it, on a screen that is 800 pixels high. */
-function hasShortAnswer({ overview: { headlines, findings, reasons, beside, diagnosis } }: ReportData): boolean {
+function hasShortAnswer({ overview: { headlines, findings, reasons, diagnosis } }: ReportData): boolean {
   const texts = [...headlines.flatMap(({ notes }) => notes), ...findings, ...reasons]
   const lines = 2 * headlines.length + sum(texts, ({ text }) => Math.ceil(text.length / LINE_CHARS))
-  return beside === undefined && diagnosis === undefined && lines <= ANSWER_LINES_MAX
+  return diagnosis === undefined && lines <= ANSWER_LINES_MAX
 }
 
 /** Tells whether the course of the run says more than the charts of its answers: it had events or trends, and isn't a sweep. */

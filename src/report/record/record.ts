@@ -8,7 +8,6 @@ import {
   isRequirement,
   type Outline,
   type RunSummary,
-  rowOf,
   VERDICTS,
 } from '../../criteria/mod.ts'
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
@@ -171,9 +170,9 @@ function notesOf(summary: RunSummary, judged: JudgedRun, isRefusalShown: boolean
   const isInRows = ({ code, values }: Cause): boolean =>
     [...doubts, ...objections].some((one) => one.code === code && isDeepStrictEqual(one.values, values))
 
-  const { checks, remarks } = reasonsOf({ ...summary, notReached: [] }, false, isInRows)
+  const statements = doubts.map(({ code }) => ({ name: code }))
+  const { checks, remarks } = reasonsOf({ ...summary, notReached: [] }, false, statements, isInRows)
   const others = checks.filter(({ names }) => names.length === 0 || !names.every((name) => isRequirement({ name })))
-  const untold = remarks.filter(({ code }) => !doubts.some((doubt) => rowOf(code)?.explainedBy?.includes(doubt.code)))
 
   const ofLimits = judged.stages.flatMap((one) =>
     one.remarks.map((cause) => `${describeCause(cause)} (stage ${one.stage.name})`),
@@ -182,7 +181,7 @@ function notesOf(summary: RunSummary, judged: JudgedRun, isRefusalShown: boolean
   const notes = [
     noteOnMixedStorage(summary),
     ...others.filter(({ isEnd }) => !(isEnd && isRefusalShown)).map(({ text }) => text),
-    ...untold.map(warningText),
+    ...remarks.map(warningText),
     ...new Set(ofLimits),
   ]
   return notes.filter((note) => note !== null)

@@ -1,6 +1,6 @@
 /** Says a load and its parts in words. Pure. */
 
-import { amountOf, BLOCK_OPS, LANES, type Load, mainAndNeighbour, type Outline, opsOf } from '../../criteria/mod.ts'
+import { BLOCK_OPS, countOf, LANES, type Load, mainAndNeighbour, type Outline, opsOf } from '../../criteria/mod.ts'
 import { formatCount, plural } from '../../shared/format.ts'
 
 const TITLES: Readonly<Record<string, string>> = {
@@ -33,6 +33,8 @@ const MISSING_IN_WORDS: Readonly<Record<string, string>> = {
   requests: 'one request for each operation',
 }
 
+const COUNTED = ['jobs', 'agents', 'targets', 'requests', 'threads', 'accelerators']
+
 /** The phrase of a load says these in words of its own. */
 const IN_PHRASE = [
   'op',
@@ -58,14 +60,15 @@ export function titleOfPart(part: string): string {
 export function valueText(part: string, value: string | undefined): string {
   if (value === undefined)
     return { io_rate: 'no limit', 'io_rate.distribution': 'even', beside: 'nothing' }[part] ?? 'default'
-  if (part === 'io_rate' && isWhole(value)) return `${formatCount(Number(value))} ops/s`
+  const count = wholeCountOf(value)
+  if (part === 'io_rate' && count !== undefined) return `${formatCount(count)} ops/s`
 
   return /size$|^io_rate$/.test(part) ? value.replace(/(\d)([KMGTP]?i?B)\b/g, '$1 $2') : value
 }
 
-function isWhole(value: string): boolean {
-  const amount = amountOf(value)
-  return amount?.unit === 'count' && Number.isInteger(amount.value)
+function wholeCountOf(value: string): number | undefined {
+  const count = countOf(value)
+  return Number.isInteger(count) ? count : undefined
 }
 
 /** Says a part of the load with its value, for a legend or a sentence: "4 KiB", "depth 8", "2 agents", "sync=end". */
@@ -76,9 +79,8 @@ export function partInWords(part: string, value: string | undefined): string {
   if (part === 'block_size') return `${valueText(part, value)} blocks`
   if (part === 'concurrency' || part === 'depth') return `depth ${value}`
 
-  const isCounted =
-    ['jobs', 'agents', 'targets', 'requests', 'threads', 'accelerators'].includes(part) && isWhole(value)
-  if (isCounted) return plural(Number(value), part.slice(0, -1))
+  const count = COUNTED.includes(part) ? wholeCountOf(value) : undefined
+  if (count !== undefined) return plural(count, part.slice(0, -1))
   return value === 'true' ? part : `${part}=${value}`
 }
 
@@ -129,7 +131,7 @@ function lanesInWords({ concurrency, jobs, depth, targets }: Load, varying: read
 
   const inJobs = partInWords('jobs', jobs)
   if (depth === undefined) return [inJobs]
-  const isOfEachJob = isWhole(depth) && (targets === undefined || concurrency === undefined)
+  const isOfEachJob = wholeCountOf(depth) !== undefined && (targets === undefined || concurrency === undefined)
   return isOfEachJob ? [`depth ${depth} in ${inJobs}`] : [`a total depth of ${concurrency} in ${inJobs}`]
 }
 

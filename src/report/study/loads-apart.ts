@@ -1,21 +1,19 @@
 /** Takes a measurement of several loads apart, so that each can be shown as if it had run alone. Pure. */
 
-import { type Depth, type Figures, ofLoads, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
+import { type Depth, type Figures, type Load, ofLoads, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
 import { joinReadings, type Measurement } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 export interface LoadApart<P extends Measurement> {
   readonly name: string
-  /** The names of its workload entries, as far as they have one. */
-  readonly entries: readonly string[]
-  /** Its `metrics`, `depths`, and the operations and lanes in its `results` are only those of this load. */
+  /** Its `load`, `metrics`, `depths`, and the operations and lanes in its `results` are only those of this load. */
   readonly point: P
 }
 
 type LoadFigures = NonNullable<StageSummary['loads']>[number]
 
 /** Returns each load of a measurement, in the order of the plan. Empty if it has one load, or if its results don't tell them apart. */
-export function loadsApart<P extends Measurement>(point: P): LoadApart<P>[] {
+export function loadsApart<P extends Measurement & { readonly neighbour?: Load | null }>(point: P): LoadApart<P>[] {
   const { results, depths = [] } = point
   const found = results.flatMap((stage) =>
     (stage.loads ?? loadsOfEntries(stage, depths)).map((load) => ({ stage, load })),
@@ -31,10 +29,10 @@ export function loadsApart<P extends Measurement>(point: P): LoadApart<P>[] {
         seconds: load.seconds,
         metrics: load.metrics,
       }))
+      const planned = runs[0]?.load.isNeighbour && point.neighbour && { load: point.neighbour }
       return {
         name,
-        entries: [...new Set(runs.flatMap(({ load }) => load.entries))],
-        point: { ...point, results: own, metrics: joinReadings(own), depths: depth && [depth] },
+        point: { ...point, ...planned, results: own, metrics: joinReadings(own), depths: depth && [depth] },
       }
     })
 }

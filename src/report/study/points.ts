@@ -2,6 +2,7 @@
 
 import {
   type AnswerPoint,
+  countOf,
   type Depth,
   dividedRate,
   FINDINGS,
@@ -60,7 +61,7 @@ function withLoad(point: Measurement, agents: number): LoadedPoint {
   const load = stage?.iterations.find(({ sequence }) => sequence === sequences[0])?.load
   const isSwept = stage?.sweep !== undefined && part.startsWith(stage.name)
 
-  const written = answer === null ? {} : loadOfPoint(point, load ?? {}, all, agents)
+  const written = answer === null ? {} : loadOfPoint(point, load ?? {}, all.map(ofMainLoad), agents)
   const own: Load = Object.assign({}, written, ...FINDINGS.map((kind) => kind.respelled?.(all[0]?.type ?? '', written)))
   return {
     ...point,
@@ -68,7 +69,7 @@ function withLoad(point: Measurement, agents: number): LoadedPoint {
     load: own,
     inFlight: own,
     isLoadKnown: answer !== null && load !== undefined,
-    jobsFrom: load?.jobs === 'auto' ? 'auto' : Number(load?.jobs) > 0 ? 'plan' : 'lanes',
+    jobsFrom: load?.jobs === 'auto' ? 'auto' : countOf(load?.jobs) ? 'plan' : 'lanes',
     neighbour: mainAndNeighbour(load ?? {}).neighbour,
   }
 }
@@ -93,12 +94,12 @@ function withInFlight(points: readonly LoadedPoint[]): LoadedPoint[] {
 
 /** Returns a load with what one agent can have in flight for these `depths` together. Without them, the load says that already. */
 export function loadInFlight(load: Load, depths: readonly Depth[] = []): Load {
+  const [lanes, planned] = [countOf(load.concurrency), countOf(load.jobs)]
   if (depths.length === 0 || load.concurrency === undefined) return load
 
   const ops = sum(depths, (one) => one.ops)
   const requests = sum(depths, (one) => one.requests)
-  const jobs =
-    load.jobs === undefined ? undefined : Math.max(1, Math.round((Number(load.jobs) * ops) / Number(load.concurrency)))
+  const jobs = planned && lanes && Math.max(1, Math.round((planned * ops) / lanes))
   return loadFrom({
     ...load,
     concurrency: ops,
@@ -114,21 +115,22 @@ function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly St
     ...withNeighbourInWords(planned),
     ...Object.fromEntries(steps.map((one) => [one.setting, one.value])),
   }
-  const jobs = jobsOf(load, results.map(ofMainLoad))
+  const lanes = countOf(load.concurrency)
+  const jobs = jobsOf(load, results)
 
   return loadFrom({
     ...load,
-    io_rate: dividedRate(load, Number(load.targets ?? 1)),
-    size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results.map(ofMainLoad)) : null),
-    buffered: load.buffered ?? wasBuffered(results.map(ofMainLoad)),
+    io_rate: dividedRate(load, countOf(load.targets) ?? 1),
+    size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results) : null),
+    buffered: load.buffered ?? wasBuffered(results),
     jobs,
-    depth: jobs && load.concurrency && Number((Number(load.concurrency) / jobs).toPrecision(6)),
+    depth: jobs && lanes && Number((lanes / jobs).toPrecision(6)),
   })
 }
 
 /** A plan has the rate of all its targets, and an agent reports the jobs of all. A load has those of each, as a line does. */
-function ofEachTarget(total: number, { targets = '1' }: Load): number {
-  return Number((total / Number(targets)).toPrecision(12))
+function ofEachTarget(total: number, { targets }: Load): number {
+  return Number((total / (countOf(targets) ?? 1)).toPrecision(12))
 }
 
 /** A part that changes with the steps is no setting of its own: fio's `bs` follows `env.BS`, and the lanes follow `accelerators`. */
@@ -145,11 +147,11 @@ function withoutFollowers(curve: readonly LoadedPoint[]): readonly LoadedPoint[]
 /** Without jobs, each lane of a sequential load is a stream of its own, and the lanes of a random load share all files. */
 function jobsOf(load: Load, results: readonly StageSummary[]): number | null {
   const { jobs, concurrency } = load
-  if (jobs !== 'auto' && jobs !== 'none') return Number(jobs) || null
+  if (jobs !== 'auto' && jobs !== 'none') return countOf(jobs) || null
 
   const found = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.jobs ?? []))
   if (found.length > 0) return ofEachTarget(Math.max(...found), load)
-  return opsOf(load).some((op) => op === 'read' || op === 'write') ? Number(concurrency) || null : 1
+  return opsOf(load).some((op) => op === 'read' || op === 'write') ? countOf(concurrency) || null : 1
 }
 
 /** No plan knows the size of existing objects. A mean of mixed sizes is hardly ever a whole number of sectors or kilobytes. */

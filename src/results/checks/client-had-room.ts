@@ -32,12 +32,7 @@ export function clientHadRoom(iteration: Checked): Cause[] {
   })
 }
 
-/** Returns the result of the check `client_had_room` for each agent that has worked, whether or not the check counts for this iteration. */
-export function roomOfAgents(result: StageSummary): ReturnType<typeof resultOf>[] {
-  return roomCausesOf(result).map(resultOf)
-}
-
-/** Returns the cause behind each of those results, with its agent. */
+/** Returns the cause that decides `client_had_room` for each agent that has worked, whether or not the check counts for this iteration. */
 export function roomCausesOf({ agents, causes }: StageSummary): Cause[] {
   const causesOf = causesByAgent(causes)
   return agents

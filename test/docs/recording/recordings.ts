@@ -75,8 +75,8 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
       const main = `load s3://bucket get --size 64k --count 100 --io-rate 100 --endpoint ${endpoint}`
       return await demo.paceline(...main.split(' '), '--beside', 'put --size 256k --io-rate 20,120')
     },
-    shows: /^phase .* p99 against alone[\s\S]*the neighbour missed its rate/m,
-    paragraphs: [/^phase .* p99 against alone/m],
+    shows: /^phase .* p99 against alone[\s\S]*The neighbour only reached/m,
+    paragraphs: [/^phase .* p99 against alone/m, /The neighbour only reached/],
   },
   diagnosis: {
     run: diagnoseSlowPath,

@@ -12,8 +12,8 @@ import { statsOf, type Work } from '../samples.ts'
 const THREE = { agents: ['h1', 'h2', 'h3'] }
 
 function linesOf(summary: RunSummary): string {
-  const { checks, remarks, warnings } = overviewOf(summary)
-  return [...checks.map(({ text }) => text), ...remarks, ...warnings].join('\n')
+  const { checks, remarks } = overviewOf(summary)
+  return [...checks.map(({ text }) => text), ...remarks].join('\n')
 }
 
 describe('a host that did less', () => {

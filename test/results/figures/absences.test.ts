@@ -8,6 +8,7 @@ import { describePauses } from '../../../src/criteria/findings.ts'
 import { reportOf } from '../../../src/report/data.ts'
 import { Journal } from '../../../src/results/folder/journal.ts'
 import { rebuildResults } from '../../../src/results/folder/rebuild.ts'
+import { warningsIn } from '../../report/said.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { sameInOtherWords } from '../reworded.ts'
 import { gets, planOf } from '../runs.ts'
@@ -83,7 +84,7 @@ it('passes if agents come back within rejoin, and says when they were away', () 
   expect(report.overview.checks.map(({ text }) => text)).toContain(
     'a was away for 500 ms from 08:00:00 UTC, and came back within rejoin. What it had measured counts in x',
   )
-  expect(report.overview.warnings).toEqual([])
+  expect(warningsIn(report.overview)).toEqual([])
   expect(report.agents.map(({ name, fate }) => `${name} ${fate}`)).toEqual([
     'a took_part',
     'b took_part',

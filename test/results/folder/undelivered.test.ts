@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
 import { renderTable, reportOf } from '../../../src/report/mod.ts'
 import { type PlanResults, readResults, readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { warningsIn } from '../../report/said.ts'
 import { messagesOf } from '../messages.ts'
 import { openResults } from '../outlined.ts'
 import { madeUpRun, type RunSketch } from '../samples.ts'
@@ -141,10 +142,8 @@ describe('a last stage that best_effort released without a late agent', () => {
       notes: ["Results don't include gamma: too late for the barrier"],
       ops: ['200 get'],
     })
-    const {
-      overview: { warnings },
-    } = reportOf(await readResults(results.dir), { madeBy: '0.0.0' })
-    expect(warnings).toEqual(["Results don't include gamma: too late for the barrier (stage read)"])
+    const { overview } = reportOf(await readResults(results.dir), { madeBy: '0.0.0' })
+    expect(warningsIn(overview)).toEqual(["Results don't include gamma: too late for the barrier (stage read)"])
   })
 })
 

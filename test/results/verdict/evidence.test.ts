@@ -129,8 +129,8 @@ describe('a sweep in which a step lacks an agent', () => {
 
 it("a lost agent doesn't mean that the neighbour missed its rate", () => {
   const workload = 'workload: [{ op: get, path: o }, { op: get, path: p, neighbour: true, io_rate: 100 }]'
-  const rows = besideTable(withLoss(planOf(`type: execute, ${workload}`), [gets(100)], 0))?.rows
-  expect(rows?.map(({ cells }) => cells.at(-1)?.text)).toEqual(['work is missing'])
+  const { checks } = withLoss(planOf(`type: execute, ${workload}`), [gets(100)], 0)
+  expect(checks.filter(({ result }) => result === 'broken').map(({ name }) => name)).toEqual(['complete', 'complete'])
 })
 
 it.each([
@@ -138,6 +138,6 @@ it.each([
   [200, true],
 ])('the table of neighbours has a p99 only for enough operations: %i a second', (rate, hasP99) => {
   const workload = 'workload: [{ op: get, path: o }, { op: get, path: p, neighbour: true, io_rate: 100 }]'
-  const [row] = besideTable(summaryOf(planOf(`type: execute, ${workload}`), [gets(rate)]))?.rows ?? []
+  const [row] = besideTable(summaryOf(planOf(`type: execute, ${workload}`), [gets(rate)])).rows
   expect(row?.cells[2]?.value !== undefined).toBe(hasP99)
 })
