@@ -30,7 +30,7 @@ import { besideTable } from './load/beside.ts'
 import type { Overview, ShownMachines, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { firstReasons, reasonsOf } from './shown-checks.ts'
-import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
+import { actionsTable, endpointsTable, firstByteTable, resultsTable } from './tables.ts'
 import { inStages, warningText } from './warnings.ts'
 
 /** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
@@ -87,7 +87,6 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
     ...(machines && { machines }),
     agents: summary.agents.length,
     hosts: hostsTable(parts, summary),
-    expectations: expectationsTable(summary.answers),
     answers: parts.map(shownAnswer),
     stages: resultsTable('Stages', ['stage'], rows),
     tables: [

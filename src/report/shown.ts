@@ -198,8 +198,6 @@ export interface Overview {
   readonly findings: readonly ShownFinding[]
   /** How many agents began the run. Rates are their total, and depths those of one. */
   readonly agents: number
-  /** Each limit with its value, also in `checks`. It may have no rows. */
-  readonly expectations: Table
   /** The agents of the stages in which some were slow. It may have no rows. */
   readonly hosts: Table
   readonly answers: readonly ShownAnswer[]

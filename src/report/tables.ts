@@ -1,7 +1,6 @@
 /** The tables of a run. Their columns come from the metrics that the rows have. Pure. */
 
 import {
-  type Answer,
   type EventLoad,
   type Figures,
   LISTING_METRICS,
@@ -256,26 +255,6 @@ function agentsIn({ stages }: ResultRow): string {
 /** Returns a column for each title whose cells are text, which is aligned to the left. */
 export function textColumns(...titles: readonly string[]): Column[] {
   return titles.map((title) => ({ title, isText: true }))
-}
-
-/** Returns the table of the plan's limits: for each, its stage, the value reached, and whether it was met. */
-export function expectationsTable(answers: readonly Pick<Answer, 'name' | 'expectations'>[]): Table {
-  const rows = answers.flatMap(({ name, expectations }) =>
-    expectations.map(({ text, value, isMet }): Row => {
-      const result: Cell = isMet ? { text: 'met', tone: 'good' } : { text: 'not met', tone: 'bad' }
-      return { cells: [{ text: name }, { text }, { text: value }, result] }
-    }),
-  )
-  return {
-    title: 'Expectations',
-    isExact: true,
-    columns: [
-      ...textColumns('stage', 'expected'),
-      { title: 'reached' },
-      { title: 'result', isText: true, isFixed: true },
-    ],
-    rows,
-  }
 }
 
 const TIMES = ['mean', 'p50', 'p90', 'p99', 'max'] as const
