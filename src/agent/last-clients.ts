@@ -1,8 +1,8 @@
 /** Keeps a node with `--once` alive for a submitter that is cut off at the end of its plan. It could get the results nowhere else. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits } from '../barrier/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
-import { atMost } from '../shared/system/at-most.ts'
 import type { KeptPlan } from './control/feed.ts'
 import { isDecided } from './control/follow.ts'
 import type { Observers } from './observer.ts'
@@ -19,7 +19,7 @@ const TELL_AFTER_MS = 10_000
 export async function untilClientsLeft(
   mesh: Pick<Mesh, 'peers'>,
   plan: Pick<KeptPlan, 'clients' | 'finished'> | null,
-  stop: Promise<unknown>,
+  stop: AbortSignal,
   log: Observers['log'],
 ): Promise<void> {
   // After any other end, clients go on with the remaining agents.
@@ -30,8 +30,7 @@ export async function untilClientsLeft(
   const telling = setTimeout(() => log({ event: 'node.warning', code: 'CLIENT_AWAITED', message }), TELL_AFTER_MS)
 
   const until = performance.now() + barrierLimits.farewellMaxMs
-  while (performance.now() < until && mesh.peers().some(({ peerId }) => plan.clients.has(peerId))) {
-    if ((await atMost(LOOK_MS, stop)) !== 'late') break
-  }
+  const isFollowed = (): boolean => mesh.peers().some(({ peerId }) => plan.clients.has(peerId))
+  while (performance.now() < until && !stop.aborted && isFollowed()) await sleep(LOOK_MS)
   clearTimeout(telling)
 }

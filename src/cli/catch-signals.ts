@@ -1,6 +1,6 @@
 /** The first import of the program: it decides what signals do, before the other modules load. */
 
-import { catchSignals, STOP_SIGNALS } from './session/signals.ts'
+import { catchSignals, STOP_SIGNALS } from './session/stop.ts'
 
 /** These have something to say or to undo after a signal, or their own exit code. It ends any other command, as it ends any program. */
 const STOPPABLE = [

@@ -4,7 +4,7 @@ import './catch-signals.ts'
 import { randomBytes } from 'node:crypto'
 import { printFailure, runCommand } from './commands/dispatch.ts'
 import { exit, exitAtOnce } from './exit.ts'
-import { nextSignal } from './session/signals.ts'
+import { quitFromNow } from './session/stop.ts'
 import { followStarter } from './starter.ts'
 import { watchStandardStreams } from './terminal/standard-streams.ts'
 
@@ -15,7 +15,7 @@ const printed = watchStandardStreams()
 // Keeps the process alive while a command waits only for timers and sockets that wouldn't.
 setInterval(nudgeThreadPool, NUDGE_MS)
 void run(process.argv.slice(2))
-  .then((code) => printed(code, nextSignal()))
+  .then((code) => printed(code, quitFromNow()))
   .then(exit)
 
 async function run(argv: readonly string[]): Promise<number> {

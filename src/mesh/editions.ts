@@ -1,7 +1,7 @@
 /** Connects the core with the agent's store of editions: the reports so far of running stages. */
 
 import { barrierLimits, type Input, type Output, type PlanRef } from '../barrier/mod.ts'
-import { atMost } from './at-most.ts'
+import { atMost } from '../shared/system/at-most.ts'
 import { limits } from './limits.ts'
 import { checkOwn } from './messages/wire.ts'
 import type { Deposit, EditionSource, Editions } from './types.ts'

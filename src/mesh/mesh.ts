@@ -18,10 +18,10 @@ import {
   type StartDecision,
   type StopRequest,
 } from '../barrier/mod.ts'
+import { atMost } from '../shared/system/at-most.ts'
 import { steadyNow } from '../shared/system/clock.ts'
 import { runtimeName } from '../shared/system/version.ts'
 import { allMessages } from './all-messages.ts'
-import { atMost } from './at-most.ts'
 import { clientChannel, requestBudget } from './client.ts'
 import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
 import { describeUnreached, LARGE_PACKETS_LOST } from './discovery/dial-errors.ts'
@@ -374,7 +374,11 @@ class RunningMesh implements Mesh {
     this.#progress.close()
     await this.#finder.close()
     // libp2p waits for slow peers; connections that are still open then end with the process.
-    await atMost(limits.leaveMs, this.#node.stop())
+    await atMost(limits.leaveMs, Promise.resolve(this.#node.stop()))
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
   }
 
   /** Starts what only an agent has: the gossip topic, and the protocol for clients. */

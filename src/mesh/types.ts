@@ -162,7 +162,7 @@ export interface Editions {
   deposit(plan: PlanRef, report: Deposit): Promise<boolean>
 }
 
-export interface Mesh {
+export interface Mesh extends AsyncDisposable {
   readonly peerId: string
   readonly name: string
   readonly incarnation: string

@@ -110,21 +110,23 @@ it.each([
 ] as const)('on %s, a busy process does not take the copy of a Ctrl-C for a second one', async (_, program, args) => {
   const script = `
     import { once } from 'node:events'
-    import { catchSignals, nextSignal, watchSignals } from './src/cli/session/signals.ts'
+    import { catchSignals, quitFromNow, stoppedBy, takeStop } from './src/cli/session/stop.ts'
     const alive = setInterval(() => {}, 1000)
     catchSignals()
-    const signals = watchSignals()
+    const stop = takeStop()
     process.kill(process.pid, 'SIGINT')
-    await signals.first
+    await once(stop.orderly, 'abort')
     const copy = once(process, 'SIGINT')
     process.kill(process.pid, 'SIGINT')
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000)
     await copy
+    console.log(stop.atOnce.aborted ? 'the copy' : 'SIGTERM')
     process.kill(process.pid, 'SIGTERM')
-    console.log(await nextSignal())
-    console.log(await signals.second)
+    await once(stop.atOnce, 'abort')
+    console.log(stoppedBy(stop))
     const again = setInterval(() => process.kill(process.pid, 'SIGINT'), 100)
-    console.log(await nextSignal())
+    await once(quitFromNow(), 'abort')
+    console.log('SIGINT')
     clearInterval(again)
     clearInterval(alive)`
   const { stdout } = await promisify(execFile)(program, [...args, script], { cwd: root })

@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { firstOf, type Member, majorityOf, type StopRequest, type SubmitOutcome } from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
+import { atMost } from '../../shared/system/at-most.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
@@ -567,22 +568,19 @@ export function isDecided({ status, unilateral }: { readonly status: string; rea
   return (status === 'completed' || status === 'aborted') && !unilateral
 }
 
-/** Waits until an agent is connected, and returns true. Returns false if there is none after `timeoutMs`, or when `stop` settles. */
-export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: Promise<unknown>): Promise<boolean> {
+/** Waits until an agent is connected, and returns true. Returns false if there is none after `timeoutMs`, or at `stop`. */
+export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: AbortSignal): Promise<boolean> {
   const found = () => agentsOf(mesh).some((peer) => peer.connected)
   if (!found()) await nextArrival(mesh, timeoutMs, stop)
   return found()
 }
 
-/** Resolves when the next agent joins, after `timeoutMs`, or when `early` settles. */
-async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number, early?: Promise<unknown>): Promise<void> {
+/** Resolves when the next agent joins, after `timeoutMs`, or at `stop`. */
+async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number, stop?: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
-  const timer = setTimeout(resolve, timeoutMs)
-  early?.finally(resolve).catch(() => {})
-  const stop = mesh.onEvent((event) => {
+  const stopListening = mesh.onEvent((event) => {
     if (event.type === 'peer_joined' && event.peer.role === 'agent') resolve()
   })
-  await promise
-  clearTimeout(timer)
-  stop()
+  await atMost(timeoutMs, promise, stop)
+  stopListening()
 }

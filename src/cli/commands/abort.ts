@@ -44,14 +44,15 @@ function join({ hosts: _, ...command }: Options<'abort'>): Promise<Mesh> {
   return joinAsClient({ ...command, busyPeerMs: BUSY_PEER_MS })
 }
 
-async function abortIn(mesh: Mesh, reason: string): Promise<AbortOutcome> {
+async function abortIn(joining: Promise<Mesh>, reason: string): Promise<AbortOutcome> {
+  await using mesh = await joining
   const onWaiting = (names: readonly string[]): void => say(`waiting for ${someOf(names)} to stop and report`)
-  return await askMembers(mesh, reason, onWaiting).finally(() => mesh.close())
+  return await askMembers(mesh, reason, onWaiting)
 }
 
 async function abortOnNodes(command: Options<'abort'>): Promise<AbortOutcome> {
   try {
-    return await abortIn(await join(command), command.reason)
+    return await abortIn(join(command), command.reason)
   } catch (error) {
     if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
     const { nameSaved } = await import('../launch/remote/name-runs.ts')
@@ -94,43 +95,40 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   const { findRun } = await import('../launch/remote/find-run.ts')
   const { joinOnHosts } = await import('../launch/remote/hosted-run.ts')
   const run = { ...saved, secret: saved.secret }
-  const abortOn = async (some: readonly PeerFolder[], stop?: Promise<unknown>): Promise<AbortOutcome> =>
-    await abortIn(await joinOnHosts(some, run, stop), reason)
+  const abortOn = async (some: readonly PeerFolder[], stop?: AbortSignal): Promise<AbortOutcome> =>
+    await abortIn(joinOnHosts(some, run, stop), reason)
 
   const reached: PeerFolder[] = []
   const first = Promise.withResolvers<void>()
+  const allAsked = new AbortController()
   const finding = findRun(await launcherOfSaved(saved), runId, saved, (at) => {
     reached.push(at)
     first.resolve()
-  })
+  }).finally(() => allAsked.abort())
 
   // The login to a dead host takes long to fail, and the load of the others must not go on until then.
   await Promise.race([first.promise, finding])
   const isSlow = (await atMost(OTHER_HOSTS_MS, finding)) === 'late' && reached.length < saved.hosts.length
   const told = isSlow ? [...reached] : []
-  const early = isSlow ? await abortOn(told, finding).catch(() => null) : null
+  const early = isSlow ? await abortOn(told, allAsked.signal).catch(() => null) : null
 
-  const { hosts, peers, silent: unanswered, gone } = await finding
-  // A pod that is gone may still run on a node that is cut off.
-  const silent = [...unanswered, ...gone]
-  try {
-    const alive = peers.filter(({ state }) => state === 'working' || state === 'idle').map(({ at }) => at)
-    if (early?.kind === 'ended' || early?.kind === 'withdrawn') return early
-    if (early?.kind === 'stopped') {
-      const rest = alive.filter(({ name }) => !told.some((one) => one.name === name))
-      const late = rest.length === 0 ? null : await abortOn(rest).catch(() => null)
-      return late?.kind === 'ended' || late?.kind === 'stopped' ? late : early
-    }
-    if (alive.length > 0) return await abortOn(alive)
-  } finally {
-    await Promise.all(hosts.map((host) => host.close()))
+  await using found = await finding
+  const alive = found.peers.filter(({ state }) => state === 'working' || state === 'idle').map(({ at }) => at)
+  if (early?.kind === 'ended' || early?.kind === 'withdrawn') return early
+  if (early?.kind === 'stopped') {
+    const rest = alive.filter(({ name }) => !told.some((one) => one.name === name))
+    const late = rest.length === 0 ? null : await abortOn(rest).catch(() => null)
+    return late?.kind === 'ended' || late?.kind === 'stopped' ? late : early
   }
+  if (alive.length > 0) return await abortOn(alive)
 
   // Nodes that were started in another way may have the same run ID by now.
   try {
-    return await abortIn(await join(command), reason)
+    return await abortIn(join(command), reason)
   } catch (error) {
     if (describeFailure(error).code !== 'NO_PEER') throw error
+    // A pod that is gone may still run on a node that is cut off.
+    const silent = [...found.silent, ...found.gone]
     return silent.length > 0 ? { kind: 'unknown', silent } : { kind: 'idle' }
   }
 }

@@ -30,7 +30,7 @@ import { describeLeftovers } from '../session/leftovers.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import { ownFolderIn } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
-import { watchSignals } from '../session/signals.ts'
+import { takeStop } from '../session/stop.ts'
 import { printJson } from '../terminal/json.ts'
 import { say, wrapToStream } from '../terminal/say.ts'
 import { endpointsOf, withLocalAgents } from './own-target.ts'
@@ -160,10 +160,8 @@ async function prepare(
 
 /** A plan that doesn't pass lets the others run. Ctrl-C, or a launcher that can't start, ends all. */
 async function runAll(plans: readonly Prepared[], command: Options<'run'>): Promise<RecordedRun[]> {
-  let stop: Pick<RecordedRun, 'reason' | 'exit'> | undefined
-  void watchSignals().first.then(() => {
-    stop ??= { reason: 'the command was interrupted before this plan', exit: EXIT_INTERRUPTED }
-  })
+  const { orderly } = takeStop()
+  let whyNotRun: Pick<RecordedRun, 'reason' | 'exit'> | undefined
   const runs: RecordedRun[] = []
   for (const [at, one] of plans.entries()) {
     const without = {
@@ -173,17 +171,19 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
       summary: null,
       folder: null,
     }
+    if (orderly.aborted)
+      whyNotRun ??= { reason: 'the command was interrupted before this plan', exit: EXIT_INTERRUPTED }
     try {
-      if (stop === undefined && !command.json) say(printable(`Plan ${at + 1} of ${plans.length}: ${one.name}`))
-      runs.push({ ...without, ...(stop ?? (await runOne(one, command))) })
+      if (whyNotRun === undefined && !command.json) say(printable(`Plan ${at + 1} of ${plans.length}: ${one.name}`))
+      runs.push({ ...without, ...(whyNotRun ?? (await runOne(one, command))) })
     } catch (error) {
       const { expected, code, message, exitCode: exit } = describeFailure(error)
       if (!expected || (at === 0 && code === 'USAGE')) throw error
       say(`paceline: ${message} [${code}]`)
       // The message of a plan's problem quotes its line, which may have private texts.
       const problems = error instanceof PlanError ? error.problems.map((one) => one.message) : []
-      stop = { reason: problems.join('; ') || message, exit }
-      runs.push({ ...without, ...stop })
+      whyNotRun = { reason: problems.join('; ') || message, exit }
+      runs.push({ ...without, ...whyNotRun })
     }
   }
   return runs

@@ -7,7 +7,7 @@ import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, notesOnValues, parseCommandLine, UnknownKeyFlag } from '../arguments/parse-arguments.ts'
 import { runsHere } from '../arguments/where.ts'
 import { AgentProcess, AWAIT_START } from '../launch/local/agent-process.ts'
-import { StoppedEarly, unlessStopped } from '../session/signals.ts'
+import { Stopped, unlessStopped } from '../session/stop.ts'
 import { printJson } from '../terminal/json.ts'
 import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 
@@ -35,8 +35,8 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     repeatVerdict()
     return exit
   } catch (error) {
-    if (error instanceof StoppedEarly && argv[0] === 'validate') return EXIT_INTERRUPTED
-    if (error instanceof StoppedEarly) return (await import('../session/ending.ts')).tellEarlyStop(error.reason, json)
+    if (error instanceof Stopped && argv[0] === 'validate') return EXIT_INTERRUPTED
+    if (error instanceof Stopped) return (await import('../session/ending.ts')).tellEarlyStop(error.by, json)
 
     // With --json there is always a document.
     if (json) printJson(failureDocument(error, argv[0]))

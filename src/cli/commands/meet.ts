@@ -7,10 +7,11 @@ import { someOf } from '../../barrier/mod.ts'
 import { type Group, GroupError, type GroupErrorCode, joinClosedGroup, MeshError } from '../../mesh/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_INTERRUPTED, EXIT_TERMINATED } from '../../shared/exit-codes.ts'
+import { unlessAborted } from '../../shared/system/at-most.ts'
 import { printable } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { readSecret } from '../session/mesh-options.ts'
-import { watchSignals } from '../session/signals.ts'
+import { stoppedBy, takeStop } from '../session/stop.ts'
 import { printJson } from '../terminal/json.ts'
 
 const EXIT_OF_CODE: Readonly<Record<GroupErrorCode, number>> = {
@@ -33,34 +34,26 @@ const NO_TIMEOUT_MS = 2 ** 31 - 1
  * and returns the exit code.
  */
 export async function meet(command: Options<'meet'>): Promise<number> {
-  const stop = new AbortController()
-  const signals = watchSignals()
-  const exit = signals.first.then((signal) => (signal === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED))
-  void exit.then(() => stop.abort())
+  const stop = takeStop()
   try {
-    const data = command.data === '-' ? await Promise.race([text(process.stdin), exit]) : command.data
-    if (typeof data === 'number') return data
-    return await Promise.race([holdMeeting(command, data, stop.signal), signals.second.then(() => exit)])
+    const data = command.data === '-' ? await unlessAborted(stop.orderly, text(process.stdin)) : command.data
+    return await unlessAborted(stop.atOnce, holdMeeting(command, data, stop.orderly))
   } catch (error) {
-    if (stop.signal.aborted) return await exit
+    if (stop.orderly.aborted) return stoppedBy(stop) === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED
     if (!(error instanceof GroupError)) throw error
     throw new PacelineError(error.code, error.message, { exitCode: EXIT_OF_CODE[error.code], cause: error })
   }
 }
 
 async function holdMeeting(command: Options<'meet'>, data: string | null, signal: AbortSignal): Promise<number> {
-  const group = await join(command, data, signal)
-  try {
-    const meeting = await group.meet(data)
-    if (meeting.members.length < command.size) {
-      const problem = `Only ${someOf(meeting.members)} met, instead of ${command.size} processes`
-      throw new GroupError('MEMBER_LOST', `${problem}: one was stopped, or has a smaller --size`)
-    }
-    printJson(Object.fromEntries(meeting.data))
-    return 0
-  } finally {
-    await group.leave()
+  await using group = await join(command, data, signal)
+  const meeting = await group.meet(data)
+  if (meeting.members.length < command.size) {
+    const problem = `Only ${someOf(meeting.members)} met, instead of ${command.size} processes`
+    throw new GroupError('MEMBER_LOST', `${problem}: one was stopped, or has a smaller --size`)
   }
+  printJson(Object.fromEntries(meeting.data))
+  return 0
 }
 
 async function join(command: Options<'meet'>, data: string | null, signal: AbortSignal): Promise<Group> {

@@ -1,5 +1,6 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
+import { addAbortListener, once } from 'node:events'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Agent, type AgentOptions, startAgent, warn } from '../../agent/agent.ts'
@@ -21,6 +22,7 @@ import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
 import { faultFlagsIn } from '../../shared/deeds.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../shared/exit-codes.ts'
 import { wantsColor } from '../../shared/paint.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
 import { listenToParent, NO_PARENT, type Parent } from '../../shared/system/parent.ts'
 import { declareSinglePlan } from '../../shared/system/process-identity.ts'
 import { rendezvousDir } from '../../shared/system/user-folder.ts'
@@ -32,7 +34,7 @@ import { setEnvironment } from '../session/env-file.ts'
 import { readSecret } from '../session/mesh-options.ts'
 import { checkAllowedMounts, checkOut } from '../session/mounts.ts'
 import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
-import { type StopSignals, stopSignal, watchSignals } from '../session/signals.ts'
+import { type Stop, stoppedBy, takeStop } from '../session/stop.ts'
 
 /** With --once: time for clients to receive the end of the plan and the last results before the node exits. */
 const DRAIN_MS = 2000
@@ -45,12 +47,13 @@ const PARENT_ABORT_MS = 2000
  * its plan has ended. Returns the exit code. `local`: if a command on this machine has started it.
  */
 export async function runNode(command: Options<'node'>, local?: LocalStart): Promise<number> {
-  const signals = watchSignals()
-  const quit = signals.second.then((signal) => (signal === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED))
-  return await Promise.race([startAndTakePart(command, signals, local), quit])
+  const stop = takeStop()
+  const exit = await untilAborted(stop.atOnce, startAndTakePart(command, stop, local))
+  if (exit !== 'late') return exit
+  return stoppedBy(stop) === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED
 }
 
-async function startAndTakePart(command: Options<'node'>, signals: StopSignals, local?: LocalStart): Promise<number> {
+async function startAndTakePart(command: Options<'node'>, stop: Stop, local?: LocalStart): Promise<number> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const name = command.name ?? defaultName()
   const isTerminal = process.stdout.isTTY === true
@@ -81,7 +84,7 @@ async function startAndTakePart(command: Options<'node'>, signals: StopSignals, 
   }
 
   // The others must not count on a node that would leave at once.
-  const signal = stopSignal()
+  const signal = stoppedBy(stop)
   if (signal !== null) {
     observers.log({ event: 'node.leaving', reason: signal })
     // The command that has started a local agent takes this code for a failed start.
@@ -90,7 +93,7 @@ async function startAndTakePart(command: Options<'node'>, signals: StopSignals, 
 
   const look = await startLook(command)
   const mesh = await startMesh(command, name)
-  return await takePart({ command, mesh, observers, containment, signals, look, local }).finally(tracing.close)
+  return await takePart({ command, mesh, observers, containment, stop, look, local }).finally(tracing.close)
 }
 
 interface LocalStart extends Pick<AgentOptions, 'parentOut'> {
@@ -103,14 +106,14 @@ interface RunningNode {
   readonly mesh: Mesh
   readonly observers: Observers
   readonly containment: Containment
-  readonly signals: StopSignals
+  readonly stop: Stop
   readonly look: Look | null
   readonly local: LocalStart | undefined
 }
 
 interface Leaving extends Pick<RunningNode, 'command' | 'mesh' | 'observers'> {
-  /** Resolves at a signal, or at the parent's word. */
-  readonly stopped: Promise<unknown>
+  /** Fires at a signal, or at the parent's word. */
+  readonly stopped: AbortSignal
   readonly agent: Agent
 }
 
@@ -131,7 +134,7 @@ async function startLook({ http, httpTokenFile }: Options<'node'>): Promise<Look
   return { server, openNodePages }
 }
 
-async function takePart({ command, mesh, observers, containment, signals, look, local }: RunningNode): Promise<number> {
+async function takePart({ command, mesh, observers, containment, stop, look, local }: RunningNode): Promise<number> {
   const { log } = observers
   const feed = new PlanFeed(mesh.name, () => mesh.status().leaderless, {
     stageEnded: () => agent.stageEnded(),
@@ -139,14 +142,15 @@ async function takePart({ command, mesh, observers, containment, signals, look, 
   })
   const version = ownVersion()
   const planEnded = Promise.withResolvers<number>()
-  const broken = Promise.withResolvers<'a defect'>()
+  // Its reason says why the node leaves.
+  const leaving = new AbortController()
   observers.add(
     { meshEvent: (event) => feed.onMeshEvent(event), progress: (own) => feed.onProgress(mesh.peerId, own) },
     { post: (plan, post) => feed.onPost(plan, post), editions: (plan, editions) => feed.onEditions(plan, editions) },
     meshLog(mesh, log, look?.server.url ?? null),
     collectGarbageWhenIdle(mesh),
     { progress: (own) => mesh.publishProgress(own) },
-    { meshEvent: ({ type }) => type === 'fault' && broken.resolve('a defect') },
+    { meshEvent: ({ type }) => type === 'fault' && leaving.abort('a defect') },
     { planFinished: (exit) => command.once && planEnded.resolve(exit) },
   )
   mesh.onEvent(observers.meshEvent)
@@ -191,27 +195,29 @@ async function takePart({ command, mesh, observers, containment, signals, look, 
   serveClients(served)
 
   const parent = command.stopOnEof ? parentOf(mesh) : NO_PARENT
-  const stopped = Promise.race([signals.first, parent.stopped])
-  // `timeout` and service managers signal a command together with its agents. Its abort must be the reason, and not their leaving.
-  const signalled = signals.first.then(async (signal) => {
+  const stopped = AbortSignal.any([stop.orderly, parent.stopped])
+  addAbortListener(stop.orderly, async () => {
+    // `timeout` and service managers signal a command together with its agents. Its abort must be the reason, and not their leaving.
     if (local !== undefined && mesh.status().plan !== null) await sleep(PARENT_ABORT_MS)
-    return signal
+    leaving.abort(stoppedBy(stop))
   })
-  const ends = [signalled, planEnded.promise, broken.promise, parent.ended]
-  const why = await Promise.race(ends)
-  const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, stopped, agent }) : why
-  if (typeof why === 'number') {
-    await Promise.race([feed.drain(DRAIN_MS), signalled, parent.ended])
+  const toLeave = AbortSignal.any([leaving.signal, parent.ended])
+
+  let exit = await untilAborted(toLeave, planEnded.promise)
+  if (exit === 'late') exit = await leaveRun(toLeave.reason, { command, mesh, observers, stopped, agent })
+  else {
+    await untilAborted(toLeave, feed.drain(DRAIN_MS))
     // After a stall of either process, the command on this machine may first have to connect again.
-    if (local !== undefined && command.workHere && hasDecidedEnd(feed)) await Promise.race([parent.ended, signalled])
+    if (local !== undefined && command.workHere && hasDecidedEnd(feed) && !toLeave.aborted) await once(toLeave, 'abort')
     // A command that has started this node on another host can read its result folder instead.
     if (!command.stopOnEof) await untilClientsLeft(mesh, feed.latest, stopped, log)
     await leaveAfterPlan(mesh, stopped)
     // A command that stops this peer removes the folders itself.
     const removed = removeOwnFolders(parent, feed, command.runId).catch(tellDefect("Could not remove the run's folder"))
-    await Promise.race([removed, stopped])
-    const { linger } = command
-    if (linger !== null) await Promise.race([pages?.unread(linger), signals.first, parent.ended])
+    await untilAborted(stopped, removed)
+    if (pages !== undefined && command.linger !== null) {
+      await untilAborted(AbortSignal.any([stop.orderly, parent.ended]), pages.unread(command.linger))
+    }
   }
   pages?.close()
   await look?.server.close()
@@ -231,7 +237,8 @@ function parentOf(mesh: Mesh): Parent {
     hasPlan: () => hasStarted || isReturning || mesh.status().plan !== null,
     abortMs: () => abortWaitMs(mesh.status().members.length, mesh.crowdedMs?.()),
   })
-  void parent.killed.then((text) => {
+  addAbortListener(parent.killed, () => {
+    const text: string | null = parent.killed.reason
     if (mesh.status().plan === null) return
     mesh.abort(text === null ? { code: 'stopped', by: 'killed_command' } : { code: 'stopped', by: 'abort', text })
   })
@@ -249,9 +256,9 @@ async function removeOwnFolders({ ownFolders }: Parent, { latest }: PlanFeed, ru
 }
 
 /** An agent that is cut off may still need the last decision from this node. `stopped` ends the wait for it. */
-async function leaveAfterPlan(mesh: Mesh, stopped: Promise<unknown>): Promise<void> {
+async function leaveAfterPlan(mesh: Mesh, stopped: AbortSignal): Promise<void> {
   const left = mesh.leave(LEAVE_MS, { isPatient: true })
-  await Promise.race([left, stopped.then(() => mesh.leave(LEAVE_MS))])
+  if ((await untilAborted(stopped, left)) === 'late') await mesh.leave(LEAVE_MS)
 }
 
 /** A leader hands over, the other peers learn of it at once, and the results so far are completed. */

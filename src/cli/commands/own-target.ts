@@ -17,7 +17,7 @@ import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
-import { holdStop } from '../session/signals.ts'
+import { holdStop } from '../session/stop.ts'
 
 export interface Endpoints {
   /** The run that works in them. */

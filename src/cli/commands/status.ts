@@ -34,28 +34,24 @@ const ASK_AGAIN_MS = 250
  * vain.
  */
 export async function showStatus(command: Options<'status'>): Promise<number> {
-  const mesh = await joinAsClient(command).catch((error: unknown) => {
+  await using mesh = await joinAsClient(command).catch((error: unknown) => {
     if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
     throw withLines(error, [`To see a run that was launched on other hosts: paceline run --attach ${command.runId}`])
   })
-  try {
-    const { untilAllBack } = command
-    const until = performance.now() + (untilAllBack ?? 0)
-    let rows = await askPeers(mesh)
-    while (untilAllBack !== null && whyNotAllBack(rows) !== null && performance.now() < until) {
-      await sleep(ASK_AGAIN_MS)
-      rows = await askPeers(mesh)
-    }
-    const why = untilAllBack === null ? null : whyNotAllBack(rows)
-    const exit = why === null ? 0 : 1
-    const leader = rows.find((row) => row.status?.core.role === 'leader')?.name ?? null
-    if (command.json) printJson({ run: command.runId, leader, peers: rows, exit })
-    else process.stdout.write(renderStatus(command.runId, rows, command.verbose))
-    if (why !== null) say(printableLines(`paceline: --until-all-back: ${why}. Don't restart another agent yet`))
-    return exit
-  } finally {
-    await mesh.close()
+  const { untilAllBack } = command
+  const until = performance.now() + (untilAllBack ?? 0)
+  let rows = await askPeers(mesh)
+  while (untilAllBack !== null && whyNotAllBack(rows) !== null && performance.now() < until) {
+    await sleep(ASK_AGAIN_MS)
+    rows = await askPeers(mesh)
   }
+  const why = untilAllBack === null ? null : whyNotAllBack(rows)
+  const exit = why === null ? 0 : 1
+  const leader = rows.find((row) => row.status?.core.role === 'leader')?.name ?? null
+  if (command.json) printJson({ run: command.runId, leader, peers: rows, exit })
+  else process.stdout.write(renderStatus(command.runId, rows, command.verbose))
+  if (why !== null) say(printableLines(`paceline: --until-all-back: ${why}. Don't restart another agent yet`))
+  return exit
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   withAnyAgents,
 } from '../../plan/mod.ts'
 import { usageError } from '../../shared/errors.ts'
+import { unlessAborted } from '../../shared/system/at-most.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { startLiveView } from '../launch/live-view.ts'
@@ -25,8 +26,8 @@ import { checkAnswering, checkOut } from '../session/mounts.ts'
 import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
 import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
-import { quitBy } from '../session/session-end.ts'
-import { type StopReason, watchSignals } from '../session/signals.ts'
+import { quitIfStopped } from '../session/session-end.ts'
+import { takeStop } from '../session/stop.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
 import { hasPlannedFaults, wantsDecisionLogs, withComparedLogs, withKillLogs } from '../session/with-kill-logs.ts'
 import { tellNotices } from '../terminal/notices.ts'
@@ -50,67 +51,51 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
   else if (command.out !== null) {
     say(`warning: --detach does not wait for results, so none are written to ${out}`)
   }
-  const signals = watchSignals()
-  const servers = await startServers(command, signals.first)
-  if (servers === 'cancelled') return tellQuit(await signals.first, command).exit
-
-  const live = await startLiveView(command, { runId: command.runId, isAttachable: true })
-  const follow = async (mesh: Mesh): Promise<SessionEnd> => {
-    const asked =
-      task ?? (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command))
-    const followed = await Promise.race([signals.first, asked])
-    if (typeof followed === 'string') return quitBy(followed)
-
-    return await followSession({
-      mesh,
-      runId: command.runId,
-      ...followed,
-      detach: command.detach,
-      out,
-      quiet: command.json,
-      signals,
-      watcher: live?.follow({ mesh, plan: followed.plan, isAttached: followed.attachedTo !== null }),
-      servers,
-      quitBeforeStart: false,
-      onStarted: () => {},
-    })
-  }
-
-  try {
-    const end = await followWhileJoined(command, signals.first, follow)
-    await live?.linger(end, signals.first)
-    return end.exit
-  } catch (error) {
-    live?.failed(error)
-    throw error
-  } finally {
-    await Promise.all([live?.close(), servers?.close()])
-  }
-}
-
-/** Tells the end. Nodes with `--once` wait for their clients, so the mesh is closed before the live view lingers. */
-async function followWhileJoined(
-  command: Options<'submit'>,
-  stop: Promise<StopReason>,
-  follow: (mesh: Mesh) => Promise<SessionEnd>,
-): Promise<SessionEnd> {
-  // Ctrl-C while peers are looked for ends the command at once; the search ends with the process.
-  const mesh = await Promise.race([joinAsClient(command), stop])
-  if (typeof mesh === 'string') return tellQuit(mesh, command)
-
-  try {
-    const end = await withLeftFiles(await withLogsBeside(await follow(mesh)))
+  const stop = takeStop()
+  const tell = async (heard: SessionEnd): Promise<SessionEnd> => {
+    const end = await withLeftFiles(await withLogsBeside(heard))
     tellEnd(await withFolderDetails(end), command.runId, command)
     return end
-  } finally {
-    await mesh.close()
   }
-}
 
-function tellQuit(reason: StopReason, command: Options<'submit'>): SessionEnd {
-  const end = quitBy(reason)
-  tellEnd(end, command.runId, command)
-  return end
+  try {
+    await using servers = await startServers(command, stop.orderly)
+    await using live = await startLiveView(command, { runId: command.runId, isAttachable: true })
+    // Nodes with `--once` wait for their clients, so the mesh is closed before the live view lingers.
+    const followAndTell = async (): Promise<SessionEnd> => {
+      // Ctrl-C while peers are looked for ends the command at once; the search ends with the process.
+      await using mesh = await unlessAborted(stop.orderly, joinAsClient(command))
+      const ask = async (): Promise<Task> =>
+        task ??
+        (await (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command)))
+      const followed = await unlessAborted(stop.orderly, ask())
+      stop.orderly.throwIfAborted()
+
+      const end = await followSession({
+        mesh,
+        runId: command.runId,
+        ...followed,
+        detach: command.detach,
+        out,
+        quiet: command.json,
+        stop,
+        watcher: live?.follow({ mesh, plan: followed.plan, isAttached: followed.attachedTo !== null }),
+        servers,
+        quitBeforeStart: false,
+        onStarted: () => {},
+      })
+      return await tell(end)
+    }
+
+    const end = await followAndTell().catch((error: unknown) => {
+      live?.failed(error)
+      throw error
+    })
+    await live?.linger(end, stop.orderly)
+    return end.exit
+  } catch (error) {
+    return (await tell(quitIfStopped(error))).exit
+  }
 }
 
 /** Nodes that were started in this folder have their decision logs beside the command's own. */

@@ -3,11 +3,12 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { hasFaults } from '../../shared/deeds.ts'
+import { unlessAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { readKillLogs } from '../session/kill-logs.ts'
 import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
-import { newAftermath, quitBy } from '../session/session-end.ts'
-import { nextSignal, type StopReason } from '../session/signals.ts'
+import { newAftermath, quitIfStopped } from '../session/session-end.ts'
+import { quitFromNow, type Stop } from '../session/stop.ts'
 import { checkCommandsHaveAgents } from '../session/unrun-commands.ts'
 import { withKillLogs } from '../session/with-kill-logs.ts'
 import type { Leaving } from './leave.ts'
@@ -15,7 +16,7 @@ import { leaveAndTell, sayAftermath } from './leave-and-tell.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
 import { LooseEnds } from './loose-ends.ts'
 import type { Answer } from './remote/launcher.ts'
-import { type Servers, startServers } from './servers/start-servers.ts'
+import { startServers } from './servers/start-servers.ts'
 
 /** Long, because the hosts may be busy starting all the peers. */
 export const FIND_PEER_MS = 30_000
@@ -26,15 +27,13 @@ export interface StartedPeers {
   readonly names: readonly string[]
   /** The plan with these names, if it needs them. */
   readonly plan?: Plan
-  /** Rejects when a peer has failed. */
-  readonly failure: Promise<never>
-  readonly session: Pick<SessionOptions, 'children' | 'cutOff' | 'onHeard' | 'onView'>
-  /** Joins the peers' mesh as a client. `stop` ends the search. */
-  join(stop: Promise<unknown>): Promise<Mesh>
-  /** Called when the plan has started. `stopWanted`: the first Ctrl-C. */
-  onStarted?(mesh: Mesh, stopWanted: Promise<unknown>): void
-  /** Adds what the launcher knows about an end, while the mesh is open. `quit`: the second Ctrl-C. */
-  conclude(end: SessionEnd, quit: Promise<StopReason>): Promise<SessionEnd>
+  readonly session: Pick<SessionOptions, 'children' | 'hosts' | 'onView'>
+  /** Joins the peers' mesh as a client. `signal` ends the search. */
+  join(signal: AbortSignal): Promise<Mesh>
+  /** Called when the plan has started. */
+  onStarted?(mesh: Mesh): void
+  /** Adds what the launcher knows about an end, while the mesh is open. */
+  conclude(end: SessionEnd): Promise<SessionEnd>
 }
 
 /** The part of a run that differs among launchers. */
@@ -43,8 +42,8 @@ export interface PeerSet {
   readonly isHere: boolean
   /** The flags with which another command gets the same hosts. */
   flags(): Partial<Options<'run'>>
-  /** Starts the peers. Resolves to null if `leave` was called meanwhile. `cancelled`: the first Ctrl-C. */
-  start(cancelled: Promise<unknown>): Promise<StartedPeers | null>
+  /** Starts the peers. `onFailure` gets the error of a peer that fails afterwards. After a stop, `leave` may be called meanwhile. */
+  start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers>
   /** For `--kill`: brings the peers' logs into the result folder, as far as it can. `leave` fetches them from other hosts. */
   fetchLogs(end: SessionEnd, leave: () => Promise<void>): Promise<void>
   /**
@@ -55,7 +54,7 @@ export interface PeerSet {
 }
 
 /** The command line, or a program. */
-export interface Caller extends Pick<SessionOptions, 'signals' | 'onView' | 'noted'> {
+export interface Caller extends Pick<SessionOptions, 'stop' | 'onView' | 'noted'> {
   readonly onEnd?: (end: SessionEnd, runId: string) => void
 }
 
@@ -70,32 +69,26 @@ interface Run {
  * it stops the peers and fetches their files before it settles.
  */
 export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<SessionEnd> {
-  const { signals } = caller
+  const { stop } = caller
   const plan: { started: Answer } = { started: 'no' }
   const aftermath = newAftermath()
+  await using held = new AsyncDisposableStack()
   let live: LiveView | null = null
-  let servers: Servers | null = null
   let end: SessionEnd | null = null
   let looseEnds: LooseEnds | null = null
   let isTold = false
   let left: Promise<void> | undefined
-  let quit: Promise<unknown> | null = null
+  let quit = stop.atOnce
   const leave = (): Promise<void> => {
     // The second Ctrl-C ends a started plan, and this command too.
     const isHurried = plan.started === 'yes' && end?.status === 'interrupted'
-    quit ??= isHurried ? Promise.resolve() : nextSignal()
+    if (left === undefined) quit = isHurried ? AbortSignal.abort() : quitFromNow()
     left ??= set.leave({ started: plan.started, end, quit, looseEnds, aftermath })
     return left
   }
   try {
-    live = await startLiveView(run.command, { runId: run.runId, isAttachable: !set.isHere })
-    const opened = await startServers(run.command, signals.first)
-    servers = opened === 'cancelled' ? null : opened
-    const peers = opened === 'cancelled' ? null : await Promise.race([set.start(signals.first), signals.first])
-    end =
-      peers === null || typeof peers === 'string'
-        ? quitBy(await signals.first)
-        : await follow(peers, { ...run, live, servers }, caller, plan)
+    live = held.use(await startLiveView(run.command, { runId: run.runId, isAttachable: !set.isHere }))
+    end = await follow(set, { ...run, live }, caller, plan).catch(quitIfStopped)
     looseEnds = LooseEnds.of(end)
     if (hasFaults(run.command) && end.results !== null && end.summary !== null) {
       await set.fetchLogs(end, leave)
@@ -106,69 +99,66 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
       isTold = true
       caller.onEnd?.(told, run.runId)
     })
-    await live?.linger(end, signals.first)
+    await live?.linger(end, stop.orderly)
     return end
   } catch (error) {
     live?.failed(error)
     throw error
   } finally {
-    await Promise.all([live?.close(), servers?.close(), leave()])
+    await leave()
     if (!isTold) sayAftermath(aftermath)
   }
 }
 
 /**
- * Joins the peers, submits the plan and follows it to its end. It updates `known.started`. A peer that can't start ends the run at once.
- * Once the plan has started, its policy decides about lost peers.
+ * Starts and joins the peers, submits the plan and follows it to its end. It updates `known.started`. A peer that can't start ends the run
+ * at once. Once the plan has started, its policy decides about lost peers.
  */
 async function follow(
-  peers: StartedPeers,
-  { command, runId, plan, live, servers }: Run & { readonly live: LiveView | null; readonly servers: Servers | null },
+  set: PeerSet,
+  { command, runId, live, ...run }: Run & { readonly live: LiveView | null },
   caller: Caller,
   known: { started: Answer },
 ): Promise<SessionEnd> {
-  checkCommandsHaveAgents(peers.plan ?? plan, peers.names)
+  const { stop } = caller
+  await using servers = await startServers(command, stop.orderly)
 
-  const failed = new Promise<never>((_, reject) => {
-    peers.failure.catch((error: unknown) => known.started !== 'yes' && reject(error))
+  const failed = new AbortController()
+  const onFailure = (error: unknown): void => void (known.started !== 'yes' && failed.abort(error))
+  const peers = await unlessAborted(stop.orderly, set.start(stop, onFailure))
+  const { plan = run.plan, names } = peers
+  checkCommandsHaveAgents(plan, names)
+
+  await using mesh = await join(peers, AbortSignal.any([stop.orderly, failed.signal]))
+  known.started = 'unknown'
+  const end = await followSession({
+    ...{ mesh, runId, plan, agents: names.length, names, attachedTo: null },
+    ...{ detach: command.detach, out: command.out, quiet: command.json, quitBeforeStart: true },
+    ...caller,
+    ...peers.session,
+    watcher: live?.follow({ mesh, plan, names, isAttached: false }),
+    servers,
+    failed: failed.signal,
+    onView: (view) => {
+      caller.onView?.(view)
+      peers.session.onView?.(view)
+    },
+    onStarted: () => {
+      known.started = 'yes'
+      peers.onStarted?.(mesh)
+    },
   })
-  // Ctrl-C while the peers are starting doesn't wait for them.
-  const stop = Promise.race([caller.signals.first, failed])
-  return await whileJoined(peers.join(stop), stop, async (mesh) => {
-    known.started = 'unknown'
-    const end = await followSession({
-      ...{ mesh, runId, plan: peers.plan ?? plan, agents: peers.names.length, names: peers.names, attachedTo: null },
-      ...{ detach: command.detach, out: command.out, quiet: command.json, quitBeforeStart: true },
-      ...caller,
-      ...peers.session,
-      watcher: live?.follow({ mesh, plan: peers.plan ?? plan, names: peers.names, isAttached: false }),
-      servers,
-      cutOff: Promise.race([failed, peers.session.cutOff ?? failed]),
-      onView: (view) => {
-        caller.onView?.(view)
-        peers.session.onView?.(view)
-      },
-      onStarted: () => {
-        known.started = 'yes'
-        peers.onStarted?.(mesh, caller.signals.first)
-      },
-    })
-    if (end.status === 'rejected') known.started = 'no'
-    else if (end.plan > 0) known.started = 'yes'
-    return await peers.conclude(end, caller.signals.second)
-  })
+  if (end.status === 'rejected') known.started = 'no'
+  else if (end.plan > 0) known.started = 'yes'
+  return await peers.conclude(end)
 }
 
-/** Calls `use` with the joined mesh, and closes the mesh afterwards. It doesn't call `use` if `stop` comes before a peer is found. */
-async function whileJoined(
-  joining: Promise<Mesh>,
-  stop: Promise<StopReason>,
-  use: (mesh: Mesh) => Promise<SessionEnd>,
-): Promise<SessionEnd> {
-  try {
-    const mesh = await Promise.race([stop, joining])
-    return typeof mesh === 'string' ? quitBy(mesh) : await use(mesh)
-  } finally {
-    await (await joining.catch(() => null))?.close()
-  }
+/** If `signal` fires before the peers are joined, this throws its reason, whatever has become of the search. */
+async function join(peers: StartedPeers, signal: AbortSignal): Promise<Mesh> {
+  const mesh = await peers.join(signal).catch((error: unknown) => {
+    throw signal.reason ?? error
+  })
+  if (signal.aborted) await mesh.close()
+  signal.throwIfAborted()
+  return mesh
 }

@@ -48,13 +48,13 @@ export async function findFormerPeersHere(
   const flags = { runId: run, secretFile, noMdns: true, peer: [], wait: 0, busyPeerMs: ANSWER_MS }
 
   const askedAt = performance.now()
-  const mesh = await joinAsClient(flags).catch((error: unknown) => {
+  await using mesh = await joinAsClient(flags).catch((error: unknown) => {
     if (describeFailure(error).code !== 'NO_PEER') throw error
     return null
   })
   // The search only takes this long if the process of a peer exists, and may be suspended.
   const isSilent = mesh === null && performance.now() - askedAt >= ANSWER_MS
-  if (mesh !== null) await checkNodes(mesh, unfinished).finally(() => mesh.close())
+  if (mesh !== null) await checkNodes(mesh, unfinished)
 
   const folders = (await ofSameAttempt(unfinished, await leftInTemp(run))).map(({ dir }) => dir)
   const wasHere = !isSilent && (await loadRun(run)) === null
@@ -93,44 +93,37 @@ export async function findFormerPeersOnHosts(
   const launcher = await launcherOfRun(listed, summary.run, site)
 
   // A scheduler may have forgotten the job.
-  const found = await findRun(launcher, summary.run, null).catch(() => null)
+  await using found = await findRun(launcher, summary.run, null).catch(() => null)
   if (found === null) return { stopped: [], folders: [] }
 
-  try {
-    const working = found.peers.filter(({ state }) => state === 'working').map(({ target }) => target)
-    const abort = abortCommand(summary.run, launcher.flagsFor(found.targets))
-    if (working.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(working)}`, abort)
+  const working = found.peers.filter(({ state }) => state === 'working').map(({ target }) => target)
+  const abort = abortCommand(summary.run, launcher.flagsFor(found.targets))
+  if (working.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(working)}`, abort)
 
-    const ended = found.peers.filter(({ hasFiles }) => hasFiles).map(({ at }) => at)
-    const fetch = attachCommand(summary.run, launcher.flagsFor(found.targets), command.out)
-    if (ended.length > 0 && command.kubernetes) {
-      throw cannotResume(dir, `its pods still exist. "${fetch}" removes them, and prints the folder to resume`)
-    }
-
-    const copyOf = ({ name }: PeerFolder): string => path.join(draft, name)
-    await Promise.all(ended.map((at) => fetchFiles(at, ['results/*/*'], placeIn(copyOf(at), at))))
-    const folders = (await ofSameAttempt(unfinished, ended.map(copyOf))).map((one) => one.dir)
-    const own = ended.filter((at) => folders.includes(copyOf(at)))
-
-    // Agents are named after their hosts, unless the plan names them.
-    const answering = found.targets.filter((target) => !found.silent.includes(target))
-    const stopped = [...ended, ...(answering.length === 0 ? [] : planHosts(answering, []))].map(({ name }) => name)
-    return { stopped, folders, fetch, moveTo: (to) => moveFiles(launcher, own, to) }
-  } finally {
-    await Promise.all(found.hosts.map((host) => host.close()))
+  const ended = found.peers.filter(({ hasFiles }) => hasFiles).map(({ at }) => at)
+  const fetch = attachCommand(summary.run, launcher.flagsFor(found.targets), command.out)
+  if (ended.length > 0 && command.kubernetes) {
+    throw cannotResume(dir, `its pods still exist. "${fetch}" removes them, and prints the folder to resume`)
   }
+
+  const copyOf = ({ name }: PeerFolder): string => path.join(draft, name)
+  await Promise.all(ended.map((at) => fetchFiles(at, ['results/*/*'], placeIn(copyOf(at), at))))
+  const folders = (await ofSameAttempt(unfinished, ended.map(copyOf))).map((one) => one.dir)
+  const own = ended.filter((at) => folders.includes(copyOf(at)))
+
+  // Agents are named after their hosts, unless the plan names them.
+  const answering = found.targets.filter((target) => !found.silent.includes(target))
+  const stopped = [...ended, ...(answering.length === 0 ? [] : planHosts(answering, []))].map(({ name }) => name)
+  return { stopped, folders, fetch, moveTo: (to) => moveFiles(launcher, own, to) }
 }
 
 /** It connects again, because the resumed plan may have run for hours. */
 async function moveFiles(launcher: Launcher, peers: readonly PeerFolder[], dir: string): Promise<void> {
   const move = async (former: PeerFolder): Promise<void> => {
-    const at = { ...former, host: await launcher.connect(former.host.target) }
-    try {
-      await fetchFiles(at, ownFilesOf(at), placeIn(dir, at))
-      await removeFolder(at.host, at.folder)
-    } finally {
-      await at.host.close()
-    }
+    await using host = await launcher.connect(former.host.target)
+    const at = { ...former, host }
+    await fetchFiles(at, ownFilesOf(at), placeIn(dir, at))
+    await removeFolder(host, at.folder)
   }
   const warn = ({ folder, host }: PeerFolder, error: unknown): void =>
     say(`warning: ${folder} stays on ${host.target}: ${describeFailure(error).message}`)

@@ -4,7 +4,7 @@ import { writeReport } from '../../report/mod.ts'
 import { keptSamplesIn } from '../../results/folder/kept-samples.ts'
 import { rebuildResults } from '../../results/mod.ts'
 import { plural } from '../../shared/format.ts'
-import { atMost } from '../../shared/system/at-most.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { say } from '../terminal/say.ts'
 import type { Leaving } from './leave.ts'
@@ -21,8 +21,7 @@ export async function useKeptRows({ end, quit }: Leaving): Promise<void> {
   if (dir === undefined || (await keptSamplesIn(dir)).length === 0) return
 
   const again = `"paceline report ${dir}"`
-  const quitting = quit ?? new Promise<never>(() => {})
-  if ((await atMost(0, quitting)) !== 'late') return say(`${again} adds every row of perf_log.interval to the logs`)
+  if (quit?.aborted) return say(`${again} adds every row of perf_log.interval to the logs`)
 
   const written = rebuildResults(dir)
     .then(async (summary) => {
@@ -34,9 +33,7 @@ export async function useKeptRows({ end, quit }: Leaving): Promise<void> {
     .catch((error: unknown) => {
       say(`warning: the logs lack rows of perf_log.interval (${describeFailure(error).message}). ${again} adds them`)
     })
-  const ended = Promise.race([written, quitting])
-  if ((await atMost(TELL_AFTER_MS, ended)) === 'late') {
-    say(`adding every row of perf_log.interval to the logs and the report. After Ctrl-C, ${again} does that`)
-  }
-  await ended
+  const slow = `adding every row of perf_log.interval to the logs and the report. After Ctrl-C, ${again} does that`
+  using _telling = setTimeout(() => say(slow), TELL_AFTER_MS)
+  await untilAborted(quit, written)
 }

@@ -60,7 +60,7 @@ export async function launch(
     tell = tellEnd,
     ownFolders = [],
     announcement,
-    signals,
+    stop,
     isResumable = text === undefined,
   }: Partial<Omit<Launch, 'plan'> & Generated> = {},
 ): Promise<number> {
@@ -82,7 +82,7 @@ export async function launch(
 
   const requests = requestSettingsOf(plan).join(', ')
   const whole = announcement && requests ? `Requests use ${requests}.\n${announcement}` : announcement
-  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted, signals }, ownFolders)
+  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted, stop }, ownFolders)
 }
 
 /** The cleanup of a run may have that run's flags. It measures nothing, so it has no use for `--before-each`. */

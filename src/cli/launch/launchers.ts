@@ -2,11 +2,12 @@
 
 import { randomBytes } from 'node:crypto'
 import { PacelineError, withLines } from '../../shared/errors.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
-import { quitBy, type SessionEnd } from '../session/session-end.ts'
-import { watchSignals } from '../session/signals.ts'
+import { quitIfStopped, type SessionEnd } from '../session/session-end.ts'
+import { takeStop } from '../session/stop.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
@@ -76,7 +77,7 @@ function chosenBy(command: Choice): Row | undefined {
 /** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
 export async function runWithLauncher(
   command: Options<'run'>,
-  { plan, inputs, tell, announcement, line, noted, signals: given }: Launch,
+  { plan, inputs, tell, announcement, line, noted, stop: given }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
   if (command.detach) checkDetachable(plan)
@@ -86,16 +87,16 @@ export async function runWithLauncher(
   if (command.cleanupRun !== null) await checkNotRunning(runId, command.secretFile, launcherOfSaved)
   const start = { command, runId, plan, inputs, ownFolders, announcement, line }
   // The first line is printed before the peers start, and Ctrl-C must have its usual effect from then on.
-  const signals = given ?? watchSignals()
-  const peers = await Promise.race([signals.first, peersFor(start)])
-  if (typeof peers === 'string') {
-    const end = quitBy(peers)
+  const stop = given ?? takeStop()
+  const peers = await untilAborted(stop.orderly, peersFor(start))
+  if (peers === 'late') {
+    const end = quitIfStopped(stop.orderly.reason)
     tell(end, runId, command)
     return end.exit
   }
   await checkOut(command.out)
   const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })
-  return (await runOnPeers(peers, start, { signals, onEnd, noted })).exit
+  return (await runOnPeers(peers, start, { stop, onEnd, noted })).exit
 }
 
 /** Returns a launcher that reaches the hosts of an earlier run, from the state that this machine has saved about it. */

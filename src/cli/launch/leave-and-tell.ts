@@ -18,7 +18,7 @@ interface Leave {
   /** Is complete by then. */
   readonly aftermath: Aftermath
   readonly looseEnds: LooseEnds | null
-  readonly quit: Promise<unknown> | null
+  readonly quit: AbortSignal
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { atMost } from '../../shared/system/at-most.ts'
 import type { Aftermath, SessionEnd } from '../session/session-end.ts'
-import { sayWhile } from '../terminal/spinner.ts'
+import { waitOrQuit } from '../terminal/spinner.ts'
 import type { LooseEnds, PeerWithWork } from './loose-ends.ts'
 import { nameHosts } from './remote/host-list.ts'
 import type { Answer } from './remote/launcher.ts'
@@ -14,8 +14,6 @@ const STOP_MS = 20_000
 export const HEALTHY_STOP_MS = 60_000
 /** If the plan has already waited for an agent for longer than `STOP_MS`, its host only gets this time to show that it is there. */
 const ANSWER_MS = 5000
-/** After this time, the user is told why the command hasn't ended yet. */
-const TELL_AFTER_MS = 5000
 
 export interface PeerToLeave extends PeerWithWork {
   /** Its host, as messages name it. */
@@ -34,8 +32,8 @@ export interface Leaving {
   readonly started: Answer
   /** Null after an error. */
   readonly end: SessionEnd | null
-  /** Ends the wait. Null: nothing does. */
-  readonly quit: Promise<unknown> | null
+  /** Ends the wait. */
+  readonly quit?: AbortSignal | undefined
   /** Gets the work and the ends of the agents that have missed the end of the plan. */
   readonly looseEnds?: LooseEnds | null
   /** Gets what the last screen must tell. */
@@ -50,7 +48,7 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
   const kept = new Set(peers)
   const awaited = new Set(peers)
   const warnings = new HostWarnings()
-  const patience = new Patience()
+  using patience = new Patience()
   const losses = lossesIn(leaving.end)
   const leaveAll = Promise.all(
     peers.map(async (peer) => {
@@ -73,16 +71,8 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
       }
     }),
   )
-  if (leaving.quit === null) await leaveAll
-  else {
-    const ended = Promise.race([leaveAll, leaving.quit])
-    if ((await atMost(TELL_AFTER_MS, ended)) === 'late') {
-      const names = nameHosts([...awaited].map(({ target }) => target))
-      await sayWhile(`waiting for ${names}; press Ctrl-C to quit now`, ended)
-    }
-    await ended
-  }
-  patience.close()
+  const what = (): string => `waiting for ${nameHosts([...awaited].map(({ target }) => target))}`
+  await (leaving.quit === undefined ? leaveAll : waitOrQuit(what, leaveAll, leaving.quit))
   warnings.tell()
   return leaving.started === 'no' ? [] : [...kept]
 }
@@ -97,7 +87,7 @@ class Patience {
     for (const timer of this.#timers) timer.refresh()
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     for (const timer of this.#timers) clearTimeout(timer)
   }
 

@@ -7,7 +7,7 @@ import type { Mesh } from '../../mesh/mod.ts'
 import { describedOutline, type Plan } from '../../plan/mod.ts'
 import { withMachines } from '../../report/mod.ts'
 import { type ResultFolder, type RunSummary, readResults } from '../../results/mod.ts'
-import { atMost } from '../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { Options } from '../arguments/command-table.ts'
@@ -90,15 +90,18 @@ export class LiveView {
   }
 
   /** Shows the results, and waits while somebody may still read them, or until `stop`. */
-  async linger(end: SessionEnd, stop: Promise<unknown>): Promise<void> {
+  async linger(end: SessionEnd, stop: AbortSignal): Promise<void> {
     const { status, summary } = end
     if (summary === null && !end.mayGoOn) this.#pages?.failed(`${whyOf(end)}.`)
     if (end.mayGoOn || status === 'interrupted') return
     await this.#parts.counters?.remove()
     if (summary === null) return
 
-    const over = Promise.race([this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs)), stop])
-    if ((await atMost(LINGER_TOLD_MS, over)) === 'late') say('The live view stays open. Press Ctrl-C to close it.')
+    const over = untilAborted(
+      stop,
+      this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs)),
+    )
+    using _telling = setTimeout(() => say('The live view stays open. Press Ctrl-C to close it.'), LINGER_TOLD_MS)
     await over
   }
 
@@ -122,7 +125,7 @@ export class LiveView {
     return this.#pages
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#pages?.close()
     await this.#parts.server.close()
   }

@@ -3,20 +3,16 @@
  * end, and that their processes are gone. This file brings both into the results.
  */
 
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { writeReport } from '../../report/mod.ts'
 import { firstUnreleased, LateWork, type RunSummary, rebuildWithStopped } from '../../results/mod.ts'
 import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
-import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
-import { sayWhile } from '../terminal/spinner.ts'
-
-/** After this time, the user is told why the command hasn't ended yet. */
-const TELL_AFTER_MS = 5000
+import { waitOrQuit } from '../terminal/spinner.ts'
 
 export interface PeerWithWork {
   readonly agent: string
@@ -62,13 +58,9 @@ export class LooseEnds {
 
     this.#lateWork ??= LateWork.of(this.#dir)
     const lateWork = await this.#lateWork
-    const draft = await mkdtemp(path.join(tmpdir(), 'paceline-late-'))
-    try {
-      for (const folder of await peer.resultFolders(lateWork.filesOf(peer.agent), draft)) {
-        if (await lateWork.copyFrom(folder, peer.agent)) this.#hasNewWork = true
-      }
-    } finally {
-      await rm(draft, { recursive: true, force: true })
+    await using draft = await mkdtempDisposable(path.join(tmpdir(), 'paceline-late-'))
+    for (const folder of await peer.resultFolders(lateWork.filesOf(peer.agent), draft.path)) {
+      if (await lateWork.copyFrom(folder, peer.agent)) this.#hasNewWork = true
     }
   }
 
@@ -76,19 +68,16 @@ export class LooseEnds {
    * Makes the results again if anything was news, and returns the new end. Call it when the peers have been left. `quit` ends the wait.
    * Never rejects: it warns, and the folder stays as it was.
    */
-  async complete(end: SessionEnd, quit: Promise<unknown> | null): Promise<SessionEnd> {
+  async complete(end: SessionEnd, quit: AbortSignal): Promise<SessionEnd> {
     if (!this.#hasNewWork && ![...this.unconfirmed].some((agent) => this.#stopped.has(agent))) return end
 
     const rebuilt = this.#rebuild().catch((error: unknown) => {
       say(`warning: cannot update the results: ${describeFailure(error).message}`)
       return null
     })
-    const ended = Promise.race([rebuilt, quit?.then(() => null) ?? rebuilt])
-    if ((await atMost(TELL_AFTER_MS, ended)) === 'late')
-      await sayWhile('updating the results; press Ctrl-C to quit now', ended)
-
-    const summary = await ended
-    if (summary !== null) return { ...end, summary, exit: summary.verdict === 'data_lost' ? EXIT_DATA_LOST : end.exit }
+    const summary = await waitOrQuit(() => 'updating the results', rebuilt, quit)
+    if (summary !== null && summary !== 'late')
+      return { ...end, summary, exit: summary.verdict === 'data_lost' ? EXIT_DATA_LOST : end.exit }
 
     if (this.#hasNewWork) say(`"paceline report ${this.#dir}" adds the work that missed the end of the plan`)
     const mayStillWork = this.#summary.mayStillWork?.filter(({ agent }) => !this.#stopped.has(agent))

@@ -1,6 +1,6 @@
 /** Runs a generated plan in its own folders on object storage. Only agents can delete objects, so a second run deletes what the first has left. */
 
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { sentenceOf } from '../../criteria/mod.ts'
@@ -13,7 +13,7 @@ import type { tellEnd } from '../session/ending.ts'
 import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
 import { leavesOf, withOwnFolders } from '../session/own-data.ts'
 import type { SessionEnd } from '../session/session.ts'
-import { signalsFromNow } from '../session/signals.ts'
+import { stopFromNow } from '../session/stop.ts'
 import { say } from '../terminal/say.ts'
 import { launch, type MadePlan } from './launch.ts'
 
@@ -104,7 +104,7 @@ function describeRest(cleaned: SessionEnd, { end, started }: Untidy, runId: stri
 
 /** Runs only the cleanup of a plan, on the hosts that answer, and returns its end. Null if it couldn't start. */
 async function runCleanup({ command, folders }: OwnRun, text: string): Promise<SessionEnd | null> {
-  const signals = signalsFromNow()
+  const stop = stopFromNow()
   say('Removing what this run has written; press Ctrl-C to quit now')
   // The plan's own sentence would warn of objects that were there before, but these folders are new.
   const announcement = `Deleting the objects below ${folders.join('/ and ')}/.`
@@ -113,15 +113,13 @@ async function runCleanup({ command, folders }: OwnRun, text: string): Promise<S
     cleaned = end
   }
 
-  const out = await mkdtemp(path.join(tmpdir(), 'paceline-cleanup-'))
+  await using out = await mkdtempDisposable(path.join(tmpdir(), 'paceline-cleanup-'))
   try {
-    await launch(cleanupCommand(command, out), { text, tell, announcement, signals })
+    await launch(cleanupCommand(command, out.path), { text, tell, announcement, stop })
     return cleaned
   } catch (error) {
     say(`warning: ${describeFailure(error).message}`)
     return null
-  } finally {
-    await rm(out, { recursive: true, force: true })
   }
 }
 

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { readPlanText } from '../../plan/read.ts'
 import { type Options, QUICKSTART } from '../arguments/command-table.ts'
 import { runsHere } from '../arguments/where.ts'
-import { holdStop } from '../session/signals.ts'
+import { holdStop } from '../session/stop.ts'
 import { lookAtDisk } from './disk.ts'
 
 const USUAL_FOLDER = '/tmp/paceline/'

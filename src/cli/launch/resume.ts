@@ -1,19 +1,20 @@
 /** `paceline run --resume`: starts the next attempt of a plan, on the hosts that its own flags name. */
 
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { ownAbout } from '../../agent/own-about.ts'
 import { someOf } from '../../barrier/mod.ts'
 import { hasEndedCleanly } from '../../results/mod.ts'
+import { unlessAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
 import { checkFolderIsQuiet, tellUnknown } from '../session/resume/former-agents.ts'
 import { cannotResume } from '../session/resume/refusals.ts'
 import { checkAgents, nextAttempt, readUnfinished, type Unfinished, withNewsOf } from '../session/resume/resumed-run.ts'
-import { holdStop, nextSignal, StoppedEarly } from '../session/signals.ts'
+import { holdStop, quitFromNow } from '../session/stop.ts'
 import { formerEndpoint } from './former-endpoint.ts'
 import { type FormerPeers, findFormerPeersHere, findFormerPeersOnHosts } from './former-peers.ts'
 import { agentsOn, checkFlags, launchPlan } from './launch.ts'
@@ -88,17 +89,11 @@ async function lookBack(
   }
 
   using _whileDrafting = holdStop()
-  const stopped = nextSignal()
-  const draft = await mkdtemp(path.join(tmpdir(), 'paceline-resume-'))
-  try {
-    const search = hasLauncher(command)
-      ? findFormerPeersOnHosts(read, command, draft)
-      : findFormerPeersHere(read, command)
-    const former = await Promise.race([search, stopped])
-    if (typeof former === 'string') throw new StoppedEarly(former)
-
-    return { former, unfinished: await withNewsOf(read, former.folders, former.fetch) }
-  } finally {
-    await rm(draft, { recursive: true, force: true })
-  }
+  const quit = quitFromNow()
+  await using draft = await mkdtempDisposable(path.join(tmpdir(), 'paceline-resume-'))
+  const search = hasLauncher(command)
+    ? findFormerPeersOnHosts(read, command, draft.path)
+    : findFormerPeersHere(read, command)
+  const former = await unlessAborted(quit, search)
+  return { former, unfinished: await withNewsOf(read, former.folders, former.fetch) }
 }

@@ -39,13 +39,12 @@ function warnOfUnknown(error: unknown): string[] {
 }
 
 async function workingOnHosts(launcher: Launcher, saved: RunState): Promise<string[]> {
-  const { peers, hosts } = await findRun(launcher, saved.run, saved)
-  await Promise.all(hosts.map((host) => host.close()))
-  return peers.filter(({ state }) => state === 'working').map(({ target }) => target)
+  await using found = await findRun(launcher, saved.run, saved)
+  return found.peers.filter(({ state }) => state === 'working').map(({ target }) => target)
 }
 
 async function workingHere(runId: string, secretFile: string | null): Promise<string[]> {
-  const mesh = await joinAsClient({ runId, secretFile, noMdns: true, peer: [], wait: 0, busyPeerMs: ANSWER_MS })
-  const rows = await askPeers(mesh).finally(() => mesh.close())
+  await using mesh = await joinAsClient({ runId, secretFile, noMdns: true, peer: [], wait: 0, busyPeerMs: ANSWER_MS })
+  const rows = await askPeers(mesh)
   return rows.filter(({ status }) => status?.plan?.status === 'running').map(({ name }) => name)
 }

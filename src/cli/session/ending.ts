@@ -17,7 +17,7 @@ import type { Started } from './leftovers.ts'
 import type { SessionEnd, SessionOptions } from './session.ts'
 import { quitBy } from './session-end.ts'
 import { shortPath } from './short-path.ts'
-import type { StopReason, StopSignals } from './signals.ts'
+import type { Stop, StopReason } from './stop.ts'
 
 /** A plan that a command starts. */
 export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
@@ -26,7 +26,7 @@ export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
   /** Reports how the plan ended. */
   readonly tell: typeof tellEnd
   /** What stops it. Default: the first two signals of the process. */
-  readonly signals?: StopSignals | undefined
+  readonly stop?: Stop | undefined
 }
 
 /** Returns the end with what only the result folder has: the observations and the table of the machines. The results don't depend on them. */

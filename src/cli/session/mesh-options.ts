@@ -28,11 +28,9 @@ export async function readSecret(file: string | null): Promise<Uint8Array | null
   return normalizeSecret(await readKeyFile(file), file)
 }
 
-/** Resolves when an agent is connected, when `isStarting` turns false, or when `stop` settles. */
-async function whileStarting(mesh: Mesh, isStarting: () => boolean, stop?: Promise<unknown>): Promise<void> {
-  const stopped = new AbortController()
-  stop?.finally(() => stopped.abort()).catch(() => {})
-  while (isStarting() && !stopped.signal.aborted) {
+/** Resolves when an agent is connected, when `isStarting` turns false, or at `stop`. */
+async function whileStarting(mesh: Mesh, isStarting: () => boolean, stop?: AbortSignal): Promise<void> {
+  while (isStarting() && stop?.aborted !== true) {
     if (await waitForAgent(mesh, STARTING_POLL_MS, stop)) return
   }
 }
@@ -54,14 +52,14 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
 
 /**
  * Joins a run as a client and waits until one of its peers is found; the caller closes the mesh. Throws a PacelineError
- * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search when it settles.
+ * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search.
  * `busyPeerMs`: further time for a peer that is running but hasn't answered yet; by default, only a named peer gets some. `isStarting`:
  * `wait` only begins once this is false.
  */
 export async function joinAsClient(
   flags: ClientFlags & Pick<Search, 'hosts'> & { readonly busyPeerMs?: number; readonly isStarting?: () => boolean },
   secret?: Uint8Array | null,
-  stop?: Promise<unknown>,
+  stop?: AbortSignal,
 ): Promise<Mesh> {
   const { createMesh } = await import('../../mesh/mod.ts')
   const key = secret === undefined ? await readSecret(flags.secretFile) : secret

@@ -8,7 +8,7 @@ import { localPath } from '../../shared/schemes.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { printable } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
-import { holdStop, nextSignal } from './signals.ts'
+import { holdStop, quitFromNow } from './stop.ts'
 
 /** The user hears about a call that takes longer, ms. */
 const QUIET_MS = 2000
@@ -47,8 +47,8 @@ async function waitFor(answer: Promise<null>, place: string, isHurried: boolean)
     new PacelineError('MOUNT_HANGS', `the file system of ${place} doesn't answer. Check its server`, { exitCode })
   if (isHurried) throw hangs(EXIT_INTERRUPTED)
   say(printable(`Waiting up to ${PATIENCE_MS / 1000} s for the file system of ${place}; press Ctrl-C to quit now`))
-  const end = await atMost(PATIENCE_MS - QUIET_MS, Promise.race([answer, nextSignal()]))
-  if (end !== null) throw hangs(end === 'late' ? 2 : EXIT_INTERRUPTED)
+  const quit = quitFromNow()
+  if ((await atMost(PATIENCE_MS - QUIET_MS, answer, quit)) === 'late') throw hangs(quit.aborted ? EXIT_INTERRUPTED : 2)
 }
 
 /**

@@ -6,12 +6,12 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../shared/errors.ts'
-import { atMost } from '../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 import { whileAnswering } from './mounts.ts'
-import { nextSignal } from './signals.ts'
+import { quitFromNow } from './stop.ts'
 
 /** The user hears about a removal that takes longer, ms. A dead mount has been noticed by then. */
 const QUIET_MS = 3000
@@ -48,8 +48,9 @@ export async function removeOwnFolder(folder: string, isHurried = false): Promis
 
   // A frozen file system still answers, so only the user can tell it from a large folder.
   if (!isHurried) say(printable(`Removing ${folder}; press Ctrl-C to quit now`))
-  const end = await Promise.race([removed.then(() => 'removed'), isHurried ? 'quit' : nextSignal()])
-  if (end !== 'removed') throw new PacelineError('MOUNT_HANGS', "its file system hasn't finished the removal yet")
+  if (isHurried || (await untilAborted(quitFromNow(), removed)) === 'late') {
+    throw new PacelineError('MOUNT_HANGS', "its file system hasn't finished the removal yet")
+  }
 }
 
 /** Deletes a run's own folders from this machine. Returns lines that say which of them are left, and how to remove those. */

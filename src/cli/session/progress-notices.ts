@@ -4,7 +4,7 @@ import { someOf } from '../../barrier/mod.ts'
 import { printable } from '../../shared/width.ts'
 import { canRedraw } from '../terminal/say.ts'
 import type { SessionOptions } from './session-options.ts'
-import type { StopReason } from './signals.ts'
+import type { StopReason } from './stop.ts'
 
 /** Says that the plan with this number has started. Null for a line on this machine whose live block shows that, and which needs no ID. */
 export function describeAccepted(

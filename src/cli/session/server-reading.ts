@@ -30,8 +30,8 @@ export interface ServerReading {
   follow(session: ServerSession): void
   /** Gets what the followed agents tell. */
   take(document: NodeDocument, from: PeerInfo): void
-  /** Reads the servers a last time, unless `hurry` has resolved, ends the connections, and completes the file. Later calls only wait. */
-  finish(hurry: Promise<unknown>): Promise<void>
+  /** Reads the servers a last time, until `quit`, ends the connections, and completes the file. Later calls only wait. */
+  finish(quit: AbortSignal): Promise<void>
 }
 
 /**

@@ -7,7 +7,7 @@ import type { ShownMachines } from '../../report/shown.ts'
 import type { Observation, PlanResults, RunSummary } from '../../results/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import type { KillLogs } from './kill-logs.ts'
-import type { StopReason } from './signals.ts'
+import { Stopped, type StopReason } from './stop.ts'
 import type { Unwritten } from './unwritten.ts'
 
 /** What a launcher has to tell once it has left its peers. A line that begins with a space is a command to copy. */
@@ -104,6 +104,12 @@ export const NO_RESULTS = { plan: 0, unilateral: false, results: null, isWhole: 
 export function quitBy(reason: StopReason): SessionEnd {
   const ending = stopRequest(reason)
   return { ...NO_RESULTS, status: 'interrupted', reason: describeEnding(ending), ending, exit: EXIT_INTERRUPTED }
+}
+
+/** For the `catch` of a step before the plan: returns the end of the command if `error` is its stop, and throws any other. */
+export function quitIfStopped(error: unknown): SessionEnd {
+  if (!(error instanceof Stopped)) throw error
+  return quitBy(error.by)
 }
 
 /** The fields of an end at which the command reaches no agent, and doesn't know what becomes of the plan. */

@@ -6,7 +6,7 @@ import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { Past, PlanNote } from '../../results/mod.ts'
 import type { ServerReading, ServerWatcher } from './server-reading.ts'
-import type { StopSignals } from './signals.ts'
+import type { Stop } from './stop.ts'
 
 /** Gets what the followed agents tell, as `followPlan` passes it on. Must not throw. */
 export interface Watcher extends ServerWatcher {
@@ -19,6 +19,14 @@ export interface ChildAgents {
   /** The plan has no other agents. Under srun it has. */
   readonly areAll: boolean
   isAnyAlive(): boolean
+}
+
+/** Asks the hosts of a run about their agents, while none is heard. */
+export interface HostWatch {
+  /** Call it for each document of an agent. */
+  heard(): void
+  /** Its reason is `ended` if all agents have ended and none knew more than the command, and otherwise `unreachable`. */
+  readonly gaveUp: AbortSignal
 }
 
 export interface SessionOptions {
@@ -37,8 +45,8 @@ export interface SessionOptions {
   readonly out: string
   /** Show no progress: the caller prints one document at the end. */
   readonly quiet: boolean
-  /** The first aborts the plan cleanly, the second ends the session at once. */
-  readonly signals: StopSignals
+  /** `orderly` aborts the plan, and `atOnce` ends the session. */
+  readonly stop: Stop
   readonly onView?: (view: PlanView) => void
   readonly watcher?: Watcher | undefined
   /** The machines of `--servers`. The session finishes their reading. */
@@ -47,9 +55,9 @@ export interface SessionOptions {
   readonly children?: ChildAgents
   /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
   readonly quitBeforeStart: boolean
-  /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */
-  readonly cutOff?: Promise<'unreachable' | 'ended'>
-  /** Called for each document of an agent. A caller that listens judges the silence too: only its `cutOff` ends the wait. */
-  readonly onHeard?: () => void
+  /** Fires if a peer has failed to start. The session then rejects with its reason. */
+  readonly failed?: AbortSignal
+  /** Only if the agents are on hosts. They judge a silence too: only `gaveUp` ends the wait for a plan that was accepted. */
+  readonly hosts?: HostWatch
   readonly onStarted: () => void
 }

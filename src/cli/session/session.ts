@@ -1,5 +1,6 @@
 /** Submits one plan for a person: shows its progress, writes the results, reports how it ended. */
 
+import { addAbortListener } from 'node:events'
 import type { NodeDocument } from '../../agent/control/client-protocol.ts'
 import { Contact } from '../../agent/control/contact.ts'
 import { type FollowEnd, followPlan } from '../../agent/control/follow.ts'
@@ -54,7 +55,7 @@ import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { wantsColor } from '../../shared/paint.ts'
-import { atMost } from '../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { steadyNow } from '../../shared/system/clock.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { printable } from '../../shared/width.ts'
@@ -72,7 +73,7 @@ import { hasWorked } from './resume/resumed-run.ts'
 import { takeOverServerRows } from './server-reading.ts'
 import { OUT_OF_REACH, quitBy, type SessionEnd, stopRequest, withAddition } from './session-end.ts'
 import type { SessionOptions, Watcher } from './session-options.ts'
-import type { StopReason } from './signals.ts'
+import { type StopReason, stoppedBy } from './stop.ts'
 import { describeAwaitedStop, planClockFor, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
 import { unheardEnd } from './unheard-end.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
@@ -98,15 +99,7 @@ export async function followSession(options: SessionOptions): Promise<SessionEnd
   const { plan } = options
   const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
   const hasWrittenNothing = isFirstAttempt && end.summary?.status === 'aborted' && !hasWorked(plan, end.summary)
-  const { failedOutput } = session
-  return {
-    ...end,
-    failedOutput,
-    source: plan,
-    planId: session.planId,
-    isGenerated: session.isGenerated,
-    hasWrittenNothing,
-  }
+  return { ...end, ...session.aboutPlan(), source: plan, hasWrittenNothing }
 }
 
 class Session {
@@ -137,6 +130,8 @@ class Session {
   /** People were told that no agent answers. */
   #isOutOfReach = false
   readonly #abort = new AbortController()
+  /** Fires at an orderly stop if there is no plan to wait for. */
+  readonly #leave = new AbortController()
 
   constructor(options: SessionOptions) {
     this.#options = options
@@ -153,16 +148,10 @@ class Session {
   }
 
   async run(): Promise<SessionEnd> {
-    const { mesh, plan, agents, detach, signals, attachedTo, children, onHeard } = this.#options
+    const { mesh, plan, agents, detach, stop, attachedTo, children, hosts } = this.#options
     const abort = this.#abort
     let hasEnded = false
-    void signals.first.then((reason) => {
-      if (attachedTo !== null || hasEnded) return
-      if (!this.#isClosing) this.#display.print(describeAborting(reason))
-      this.#commands.cancel()
-      abort.abort(stopRequest(reason))
-      void this.#tellAwaited()
-    })
+    using _onStop = addAbortListener(stop.orderly, () => this.#onStop(stop.orderly.reason.by))
     const { servers, watcher } = this.#options
     servers?.follow({
       mesh,
@@ -178,7 +167,7 @@ class Session {
       ...(children === undefined && { patienceMs: longestRunMs(plan) }),
       // A stalled child may go on at any time. But a user who has stopped the plan doesn't want to wait for that.
       mustWait: (isAccepted) =>
-        children === undefined ? isAccepted && onHeard !== undefined : children.isAnyAlive() && !abort.signal.aborted,
+        children === undefined ? isAccepted && hosts !== undefined : children.isAnyAlive() && !abort.signal.aborted,
       detach,
       abortPlan: abort.signal,
       watchCommands: (tell) => this.#commands.watch(tell),
@@ -198,12 +187,12 @@ class Session {
         this.#display.print(`${name} is still running the plan; waiting for the results of its group`),
     })
     try {
-      const end = await Promise.race([following, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
+      const end = await this.#untilEnd(following)
       this.#isOver.resolve()
       this.#catchUp()
       if (typeof end === 'string') {
         // A folder without its first decision belongs to no plan, so the whole results would never replace it.
-        await atMost(QUIT_WRITES_MS, Promise.race([this.#recorder.written, signals.second]))
+        await atMost(QUIT_WRITES_MS, this.#recorder.written, stop.atOnce)
         return this.#quit(end)
       }
       await this.#commands.finish()
@@ -213,7 +202,8 @@ class Session {
       this.#isClosing = true
       const own = await this.#close(end)
       const clock = await planClockFor(mesh, own.summary)
-      const { writtenBy = [], left = [] } = (await Promise.race([ofMembers, signals.second.then(() => null)])) ?? {}
+      const told = ofMembers === null ? 'late' : await untilAborted(stop.atOnce, ofMembers)
+      const { writtenBy = [], left = [] } = told === 'late' ? {} : told
       const ofFolder = this.#whyUnwritten && { unwritten: this.#whyUnwritten, writtenBy }
       const closed = { ...own, ...clock, ...ofFolder, ...(left.length > 0 && { left }) }
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
@@ -221,7 +211,7 @@ class Session {
       hasEnded = true
       this.#commands.cancel()
       // A session that ends without results doesn't wait for the servers, nor long for a disk.
-      if (servers) await atMost(QUIT_SERVERS_MS, servers.finish(Promise.resolve()))
+      if (servers) await atMost(QUIT_SERVERS_MS, servers.finish(AbortSignal.abort()))
       this.#display.close()
       void this.#recorder.closeEditions()
     }
@@ -251,8 +241,17 @@ class Session {
     return withAddition({ ...quit, exit: EXIT_DATA_LOST }, 'The plan had found lost data by then')
   }
 
-  async #cutOffEnd(): Promise<FollowEnd> {
-    const how = await (this.#options.cutOff ?? new Promise<never>(() => {}))
+  async #untilEnd(following: Promise<FollowEnd>): Promise<FollowEnd | StopReason> {
+    const { stop, failed, hosts } = this.#options
+    const quit = AbortSignal.any([stop.atOnce, this.#leave.signal])
+    const end = await untilAborted(AbortSignal.any([quit, failed ?? quit, hosts?.gaveUp ?? quit]), following)
+    if (end !== 'late') return end
+    if (quit.aborted) return stoppedBy(stop) ?? 'program'
+    failed?.throwIfAborted()
+    return this.#endAfterSilence(hosts?.gaveUp.reason)
+  }
+
+  #endAfterSilence(how: 'ended' | 'unreachable'): FollowEnd {
     const { names = ['the agents'] } = this.#options
     // Agents that have completed the plan alone are idle, perhaps before this command has read their last words.
     const { sequence, stages, unilateral } = this.#view
@@ -261,21 +260,23 @@ class Session {
     return { kind: 'lost', silent: how === 'ended' ? [] : names }
   }
 
-  #earlyQuit(): Promise<StopReason> {
-    return new Promise((resolve) => {
-      void this.#options.signals.first.then((signal) => {
-        const { quitBeforeStart, attachedTo } = this.#options
-        // An accepted plan runs, although its first decision may still be on its way. A resume first only checks.
-        const hasStarted = this.#view.plan !== 0 || (this.#accepted !== 0 && this.#view.isResuming !== true)
-        if (attachedTo !== null || (quitBeforeStart && !hasStarted)) resolve(signal)
-      })
-    })
+  #onStop(reason: StopReason): void {
+    const { quitBeforeStart, attachedTo } = this.#options
+    // An accepted plan runs, although its first decision may still be on its way. A resume first only checks.
+    const hasStarted = this.#view.plan !== 0 || (this.#accepted !== 0 && this.#view.isResuming !== true)
+    if (attachedTo !== null || (quitBeforeStart && !hasStarted)) this.#leave.abort()
+    if (attachedTo !== null) return
+
+    if (!this.#isClosing) this.#display.print(describeAborting(reason))
+    this.#commands.cancel()
+    this.#abort.abort(stopRequest(reason))
+    void this.#tellAwaited()
   }
 
   #take(document: NodeDocument, from: PeerId): void {
     const now = steadyNow()
     this.#contact.heard(from)
-    this.#options.onHeard?.()
+    this.#options.hosts?.heard()
     if (this.#isOutOfReach) this.#display.print('connected again')
     this.#isOutOfReach = false
     switch (document.type) {
@@ -476,18 +477,14 @@ class Session {
     return start?.kind === 'start' ? { out, runId, start, outline: describedOutline(plan, start.members) } : null
   }
 
-  get failedOutput(): string[] {
-    const decided = this.#decisions.flatMap(({ decision }) => (decision.kind === 'start' ? [] : decision.reports))
-    return describeFailedOutput([...decided, ...this.#undelivered()], this.#outline)
-  }
-
-  get planId(): string | undefined {
-    return this.#decisions[0]?.decision.plan.uid
-  }
-
-  get isGenerated(): boolean | undefined {
+  aboutPlan(): Pick<SessionEnd, 'failedOutput' | 'planId' | 'isGenerated'> {
     const start = this.#decisions[0]?.decision
-    return start?.kind === 'start' ? noteOf(start.spec)?.origin.isGenerated : undefined
+    const decided = this.#decisions.flatMap(({ decision }) => (decision.kind === 'start' ? [] : decision.reports))
+    return {
+      failedOutput: describeFailedOutput([...decided, ...this.#undelivered()], this.#outline),
+      planId: start?.plan.uid,
+      isGenerated: start?.kind === 'start' ? noteOf(start.spec)?.origin.isGenerated : undefined,
+    }
   }
 
   /** The same results without a folder. */
@@ -561,8 +558,8 @@ class Session {
       await this.#open(Number.POSITIVE_INFINITY).catch((error) => this.#unwritten(error))
     }
     const results = this.#recorder.results
-    const { servers, signals, attachedTo } = this.#options
-    await servers?.finish(signals.second)
+    const { servers, stop, attachedTo } = this.#options
+    await servers?.finish(stop.atOnce)
     if (results === null) return this.#inMemory(end)
     if (attachedTo !== null) await takeOverServerRows(results.dir)
     for (const report of this.#undelivered()) results.addUndelivered(report)

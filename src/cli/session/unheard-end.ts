@@ -27,7 +27,7 @@ const ENDED_MEANWHILE =
 /** Decides how the plan has ended, as far as the command knows. It only offers `--attach` if an agent can still run. */
 export function unheardEnd(
   { silent, isAccepted, wasOutOfReach, stop }: Heard,
-  { children, onHeard, runId }: Pick<SessionOptions, 'children' | 'onHeard' | 'runId'>,
+  { children, hosts, runId }: Pick<SessionOptions, 'children' | 'hosts' | 'runId'>,
 ): UnheardEnd {
   // Children end with their command, whether they answer or not.
   if (children?.areAll)
@@ -40,7 +40,7 @@ export function unheardEnd(
     return { is: 'unknown', reason: `no connection to ${someOf(silent)}; the plan may still be running. ${attach}` }
   }
 
-  // Nodes with `--once` only wait a minute for a submitter that is cut off. A caller that listens has asked the hosts how they have ended.
-  if (isAccepted && wasOutOfReach && onHeard === undefined) return { is: 'unknown', reason: ENDED_MEANWHILE }
+  // Nodes with `--once` only wait a minute for a submitter that is cut off. Hosts have been asked how theirs have ended.
+  if (isAccepted && wasOutOfReach && hosts === undefined) return { is: 'unknown', reason: ENDED_MEANWHILE }
   return { is: 'lost', ending: { code: 'peers_lost' } }
 }

@@ -1,11 +1,14 @@
 /** A line that moves while something takes its time, such as starting peers. */
 
+import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { clip } from '../../shared/width.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 import { canRedraw, say, sayThrough } from './say.ts'
 
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏']
 const FRAME_MS = 200
+/** After this time, the user is told why the command hasn't ended yet. */
+const TELL_AFTER_MS = 5000
 
 /** Returns the spinner's character for the time `now`, in ms. */
 export function spinnerAt(now: number): string {
@@ -35,6 +38,13 @@ export async function sayWhile<T>(text: string, work: Promise<T>): Promise<T> {
     sayThrough(null)
     block.close()
   }
+}
+
+/** Returns the result of `work`, or `late` if the user quits first. If it takes some seconds, it shows `what` the command waits for. */
+export async function waitOrQuit<T>(what: () => string, work: Promise<T>, quit: AbortSignal): Promise<T | 'late'> {
+  const result = await atMost(TELL_AFTER_MS, work, quit)
+  if (result !== 'late' || quit.aborted) return result
+  return await sayWhile(`${what()}; press Ctrl-C to quit now`, untilAborted(quit, work))
 }
 
 function spinningBlock(stream: TerminalStream, text: string): LiveBlock {

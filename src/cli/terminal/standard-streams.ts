@@ -1,13 +1,14 @@
 /** Standard output and error may be closed, slow or full while a command runs. The command continues in any case. */
 
 import { exitAfterSignal } from '../../criteria/mod.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
 
 /**
  * Catches write errors on standard output and standard error until the process ends. The returned function takes the command's exit code
  * and resolves, once all output has been read, to the code to exit with. Lost standard output is reported and makes a success a failure,
  * except when the reader closed the pipe (EPIPE): `head`, for example, has seen enough. `quit` ends the wait for a slow reader.
  */
-export function watchStandardStreams(): (exit: number, quit: Promise<unknown>) => Promise<number> {
+export function watchStandardStreams(): (exit: number, quit: AbortSignal) => Promise<number> {
   let lost: Error | null = null
   process.stdout.on('error', (error) => {
     if (!('code' in error && error.code === 'EPIPE')) lost ??= error
@@ -15,7 +16,7 @@ export function watchStandardStreams(): (exit: number, quit: Promise<unknown>) =
   // An error on stderr has nowhere to be reported.
   process.stderr.on('error', () => {})
   return async (exit, quit) => {
-    const isCutShort = await Promise.race([allRead().then(() => false), quit.then(() => unreadStreams().length > 0)])
+    const isCutShort = (await untilAborted(quit, allRead())) === 'late' && unreadStreams().length > 0
     if (isCutShort) return exitAfterSignal(exit)
     if (lost === null) return exit
     process.stderr.write(

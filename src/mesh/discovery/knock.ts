@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { atMost } from '../at-most.ts'
+import { atMost } from '../../shared/system/at-most.ts'
 import { limits } from '../limits.ts'
 import { endpointOf, hostAndPortOf } from './addresses.ts'
 import { isRefusal, NoAnswerError } from './dial-errors.ts'

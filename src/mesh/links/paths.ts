@@ -2,8 +2,8 @@
 
 import { setMaxListeners } from 'node:events'
 import type { Connection } from '@libp2p/interface'
+import { atMost } from '../../shared/system/at-most.ts'
 import { steadyNow } from '../../shared/system/clock.ts'
-import { atMost } from '../at-most.ts'
 import { carriesRequest } from '../client.ts'
 import type { AddressBook } from '../discovery/address-book.ts'
 import { ipOf, isLoopback, withoutPeer } from '../discovery/addresses.ts'

@@ -11,7 +11,7 @@ import { Buffer } from 'node:buffer'
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { MultiaddrConnection, StreamMessageEvent } from '@libp2p/interface'
-import { atMost } from '../at-most.ts'
+import { atMost } from '../../shared/system/at-most.ts'
 import { ANOTHER_PEER, LARGE_PACKETS_LOST, type Unreached, whyUnreached } from '../discovery/dial-errors.ts'
 import { openSocket } from '../discovery/knock.ts'
 import { limits } from '../limits.ts'
@@ -118,7 +118,7 @@ export async function tryEcho(address: string, key: Buffer, stop: AbortSignal): 
       socket.write(Buffer.alloc(limits.echoBytes))
 
       const ended = await atMost(limits.echoAgainMs, end.promise)
-      if (ended !== undefined) return ended
+      if (ended !== 'late') return ended
     }
   }
 
@@ -129,7 +129,7 @@ export async function tryEcho(address: string, key: Buffer, stop: AbortSignal): 
 
   stop.removeEventListener('abort', giveUp)
   over.abort()
-  return echo ?? 'unknown'
+  return echo === 'late' ? 'unknown' : echo
 }
 
 /** Asks who listens at an address. `key`: from `runEchoKey`. This needs no handshake, and no node logs it. Never rejects. */
@@ -143,7 +143,7 @@ export async function askListener(address: string, key: Buffer, stop: AbortSigna
     const socket = await openSocket(address, limits.connectMs, over.signal)
     const closed = new Promise((resolve) => socket.once('close', () => resolve(false)))
     const isOurs = await atMost(limits.dialMs, Promise.race([hasKey(socket, key), closed]))
-    return isOurs ? 'this_run' : 'stranger'
+    return isOurs === true ? 'this_run' : 'stranger'
   } catch {
     return 'nobody'
   } finally {

@@ -1,17 +1,30 @@
-/** Waiting with a limit. */
+/** Waiting with a limit: a time, or a signal. A later failure of what was awaited is ignored. */
 
 /**
- * Waits for `something` and returns its result, or `late` if it takes longer than `ms`. Its failure after that is ignored. No timer remains
+ * Waits for `something` and returns its result. Returns `late` if it takes longer than `ms`, or if `signal` fires first. No timer remains
  * that could keep the process alive.
  */
-export async function atMost<T>(ms: number, something: Promise<T>): Promise<T | 'late'> {
-  const { promise: late, resolve } = Promise.withResolvers<'late'>()
-  const timer = setTimeout(() => resolve('late'), ms)
+export function atMost<T>(ms: number, something: Promise<T>, signal?: AbortSignal): Promise<T | 'late'> {
+  return unlessLate(something, signal, ms)
+}
+
+/** Waits for `something` and returns its result. Returns `late` if the signal fires first. */
+export function untilAborted<T>(signal: AbortSignal | undefined, something: Promise<T>): Promise<T | 'late'> {
+  return unlessLate(something, signal)
+}
+
+async function unlessLate<T>(something: Promise<T>, signal?: AbortSignal, ms?: number): Promise<T | 'late'> {
+  const late = Promise.withResolvers<'late'>()
+  const giveUp = (): void => late.resolve('late')
+  const timer = ms === undefined ? undefined : setTimeout(giveUp, ms)
+  if (signal?.aborted) giveUp()
+  signal?.addEventListener('abort', giveUp)
   try {
     // The race also handles a later failure of the loser, so it is never an unhandled rejection.
-    return await Promise.race([something, late])
+    return await Promise.race([something, late.promise])
   } finally {
     clearTimeout(timer)
+    signal?.removeEventListener('abort', giveUp)
   }
 }
 

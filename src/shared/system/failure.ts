@@ -43,6 +43,8 @@ function addressLimitIn(error: Error): string | null {
  * operating system have a `code`; those of the command line also have an `exitCode`. An error without a code is reported as DEFECT.
  */
 export function describeFailure(error: unknown): Failure {
+  // A block has failed, and then so has the release of what it held with `using`. The first failure is the cause.
+  if (error instanceof SuppressedError) return describeFailure(error.suppressed)
   if (!(error instanceof Error)) return { code: 'DEFECT', message: String(error), exitCode: 1, expected: false }
   if (error.name === 'NotCapable') {
     // Deno's message names the flag.

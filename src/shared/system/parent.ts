@@ -21,12 +21,12 @@ export const KILLED_SIGNAL = 'SIGUSR2'
 export const REASON_FILE = 'abort.txt'
 
 export interface Parent {
-  /** Resolves when the plan should be aborted: to the reason that `paceline abort` gave, or to null if the parent was killed. */
-  readonly killed: Promise<string | null>
-  /** Resolves to the reason when this process should leave. */
-  readonly ended: Promise<string>
-  /** Resolves only for `STOP`. */
-  readonly stopped: Promise<unknown>
+  /** Fires when the plan should be aborted. Its reason is the text that `paceline abort` gave, or null if the parent was killed. */
+  readonly killed: AbortSignal
+  /** Fires when this process should leave. Its reason says why. */
+  readonly ended: AbortSignal
+  /** Fires only for `STOP`. */
+  readonly stopped: AbortSignal
   /** The folders that it has named so far. */
   readonly ownFolders: readonly string[]
 }
@@ -37,48 +37,48 @@ export interface OwnPlan {
   abortMs(): number
 }
 
-const never = new Promise<never>(() => {})
+const never = new AbortController().signal
 
 export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, ownFolders: [] }
 
 /**
- * Reads the lines that the parent process writes to `input`, and returns promises that say when to abort the plan or to leave. While
+ * Reads the lines that the parent process writes to `input`, and returns signals that say when to abort the plan or to leave. While
  * `hasPlan` is true, no silence of the parent ends this process.
  */
 export function listenToParent({ hasPlan, abortMs }: OwnPlan, input: NodeJS.ReadableStream = process.stdin): Parent {
-  const gone = Promise.withResolvers<string>()
-  const stopped = Promise.withResolvers<string>()
-  const killed = Promise.withResolvers<string | null>()
+  const gone = new AbortController()
+  const stopped = new AbortController()
+  const killed = new AbortController()
   const ownFolders: string[] = []
 
   const onKilled = (): void => {
     const reason = reasonOfSignal()
-    killed.resolve(reason)
-    setTimeout(() => gone.resolve(reason ?? 'the command that started the run was killed'), hasPlan() ? abortMs() : 0)
+    killed.abort(reason)
+    setTimeout(() => gone.abort(reason ?? 'the command that started the run was killed'), hasPlan() ? abortMs() : 0)
   }
 
   /** Only set for a remote parent. */
   let silence: NodeJS.Timeout | undefined
   const awaitSign = (): void => {
     clearTimeout(silence)
-    const onSilence = () => (hasPlan() ? awaitSign() : gone.resolve('the host that started it is silent'))
+    const onSilence = () => (hasPlan() ? awaitSign() : gone.abort('the host that started it is silent'))
     silence = setTimeout(onSilence, SILENT_MAX_MS)
   }
 
   const onLine = (line: string): void => {
     if (line === HERE && silence === undefined) process.on(KILLED_SIGNAL, onKilled)
     if (line === HERE) awaitSign()
-    if (line === STOP) stopped.resolve('the command that started it has stopped it')
+    if (line === STOP) stopped.abort('the command that started it has stopped it')
     const folder = line.startsWith(OWNS) ? jsonIn(line.slice(OWNS.length)) : null
     if (typeof folder === 'string') ownFolders.push(folder)
   }
   const onEnd = (): void => {
-    if (silence === undefined) gone.resolve('standard input ended')
+    if (silence === undefined) gone.abort('standard input ended')
   }
   createInterface({ input, terminal: false }).on('line', onLine).on('close', onEnd).on('error', onEnd)
 
-  const ended = Promise.race([gone.promise, stopped.promise])
-  return { killed: killed.promise, ended, stopped: stopped.promise, ownFolders }
+  const ended = AbortSignal.any([gone.signal, stopped.signal])
+  return { killed: killed.signal, ended, stopped: stopped.signal, ownFolders }
 }
 
 function reasonOfSignal(): string | null {

@@ -31,12 +31,15 @@ import { quitBy, type SessionEnd } from '../../../src/cli/session/session-end.ts
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { readSummary } from '../../../src/results/folder/reader.ts'
 import { rebuildResults } from '../../../src/results/folder/rebuild.ts'
+import { unlessAborted } from '../../../src/shared/system/at-most.ts'
 import { FakeHost, FakeLauncher, type Fault, TARGETS } from './fake-launcher.ts'
 
 vi.mock('../../../src/mesh/mod.ts', () => ({ generateSecret: () => 'a\nb\nc\n', normalizeSecret: () => null }))
 vi.mock('../../../src/cli/launch/remote/try-network.ts', () => ({ tryNetwork: async () => {} }))
 vi.mock('../../../src/report/write.ts', () => ({ writeReport: async () => {} }))
-vi.mock('../../../src/cli/session/mesh-options.ts', () => ({ joinAsClient: async () => ({ close: async () => {} }) }))
+vi.mock('../../../src/cli/session/mesh-options.ts', () => ({
+  joinAsClient: async () => ({ [Symbol.asyncDispose]: async () => {} }),
+}))
 vi.mock('../../../src/cli/session/session.ts', async (real) => ({ ...(await real<object>()), followSession: vi.fn() }))
 vi.mock('../../../src/cli/launch/remote/program.ts', async (real) => ({
   ...(await real<object>()),
@@ -55,8 +58,8 @@ const RESULTS = 'sample-plan1-20260101T000000Z'
 const PEER =
   '#!/bin/sh\numask > umask\nprintf %s "$a" > a\ncat /dev/fd/3 > key\necho ready\nwhile read -r _; do :; done\n'
 const plan = parsePlan('target: null://x/\nduration: 1s\nworkload: [{ op: put, path: a/, size: 1 }]\n')
-const never = new Promise<never>(() => {})
-const signals = { first: never, second: never }
+const never = new AbortController().signal
+const stop = { orderly: never, atOnce: never }
 
 const top = mkdtempSync(path.join(tmpdir(), 'paceline-flow-'))
 afterAll(() => rmSync(top, { recursive: true }))
@@ -108,11 +111,11 @@ interface Script {
 /** Null: the run has failed before its plan started. */
 async function start(launcher: FakeLauncher, script: Script = {}): Promise<SessionEnd | null> {
   let hasStarted = false
-  vi.mocked(followSession).mockImplementation(async ({ cutOff, onStarted }) => {
+  vi.mocked(followSession).mockImplementation(async ({ failed = never, onStarted }) => {
     const ready = () => peerFolders().filter((peer) => existsSync(`${peer}/key`)).length === TARGETS.length
     let isOver = false
     const running = vi.waitUntil(() => isOver || ready(), { interval: 5, timeout: 30_000 })
-    await Promise.race([running, cutOff]).finally(() => {
+    await unlessAborted(failed, running).finally(() => {
       isOver = true
     })
     hasStarted = true
@@ -148,7 +151,7 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Sessi
   const peers = new HostPeers(run, launcher, script.flags === undefined ? [ownFolder()] : [])
   // This stands for the last screen.
   const onEnd = ({ aftermath }: SessionEnd) => aftermath && sayAftermath(aftermath)
-  return await runOnPeers(peers, run, { signals, onEnd }).catch((error: unknown) => {
+  return await runOnPeers(peers, run, { stop, onEnd }).catch((error: unknown) => {
     if (hasStarted) throw error
     return null
   })
@@ -160,7 +163,7 @@ async function attach(launcher: FakeLauncher, isSaved = true): Promise<number> {
     command,
     runId: 'sample',
     state: isSaved ? await loadRun('sample') : null,
-    signals,
+    stop,
   })
 }
 

@@ -22,7 +22,7 @@ it('hosts may stop one after another, and only a silent one is kept', async () =
     }),
   )
 
-  const kept = leavePeers(peers, { started: 'unknown', end: null, quit: null, aftermath: newAftermath() })
+  const kept = leavePeers(peers, { started: 'unknown', end: null, aftermath: newAftermath() })
   await vi.advanceTimersByTimeAsync(81_000)
   expect((await kept).map(({ target }) => target)).toEqual(['after-1000'])
 })
@@ -46,7 +46,7 @@ it.each([
   }
   const end = { status, summary: { stages: [{ excluded }] } } as unknown as SessionEnd
   const hasLeft = vi.fn()
-  void leavePeers([peer], { started: 'yes', end, quit: null, aftermath: newAftermath() }).then(hasLeft)
+  void leavePeers([peer], { started: 'yes', end, aftermath: newAftermath() }).then(hasLeft)
 
   await vi.advanceTimersByTimeAsync(1000 * seconds - 1)
   expect(hasLeft).not.toHaveBeenCalled()

@@ -20,7 +20,8 @@ async function endAfter(lines: readonly string[], ends: boolean, hasPlan = false
   }
   await vi.advanceTimersByTimeAsync(SILENT_MAX_MS)
   if (ends) input.end()
-  return await Promise.race([end, new Promise<string>((resolve) => setImmediate(() => setImmediate(resolve, 'runs')))])
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
+  return end.reason ?? 'runs'
 }
 
 it('the end of standard input ends it, silence does not', async () => {
@@ -49,7 +50,7 @@ it('after the death of a remote parent, a peer first asks for an abort, and leav
 
   process.emit(KILLED_SIGNAL, KILLED_SIGNAL)
   await vi.advanceTimersByTimeAsync(ABORT_MS - 1)
-  expect([await killed, await Promise.race([ended, 'runs'])]).toEqual([null, 'runs'])
+  expect([killed.reason, ended.reason ?? 'runs']).toEqual([null, 'runs'])
   await vi.advanceTimersByTimeAsync(1)
-  expect(await ended).toContain('was killed')
+  expect(ended.reason).toContain('was killed')
 })

@@ -177,13 +177,14 @@ export class LocalPeers {
   }
 
   /** Asks the peers to leave, and kills those that don't. `quit` shortens the wait. */
-  async stop(quit: Promise<unknown> | null = null): Promise<void> {
+  async stop(quit?: AbortSignal): Promise<void> {
     // They leave when their standard input closes, which also happens if this process dies.
     this.#stopping.abort()
     for (const child of this.#processes.values()) child.stdin?.end()
     const { ended } = this
-    const hurried = quit?.then(() => atMost(QUIT_MS, ended)) ?? ended
-    await atMost(LEAVE_MS, Promise.race([ended, hurried]))
+    const giveUpAt = performance.now() + LEAVE_MS
+    await atMost(LEAVE_MS, ended, quit)
+    if (quit?.aborted) await atMost(Math.min(QUIT_MS, Math.max(0, giveUpAt - performance.now())), ended)
     this.kill()
     await atMost(KILLED_MS, ended)
   }

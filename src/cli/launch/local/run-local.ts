@@ -138,17 +138,15 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
   return {
     isHere: true,
     flags: () => ({}),
-    async start() {
+    async start(_stop, onFailure) {
       starting = peers.start()
       await starting
-      const failure = peers.firstFailure.then(({ words, exitCode }) => {
-        throw new PacelineError('PEER_NOT_STARTED', `Cannot start a local peer: ${words}`, { exitCode })
+      void peers.firstFailure.then(({ words, exitCode }) => {
+        onFailure(new PacelineError('PEER_NOT_STARTED', `Cannot start a local peer: ${words}`, { exitCode }))
       })
-      failure.catch(() => {})
       return {
         names: task?.all ?? names,
         plan,
-        failure,
         session: { children: { areAll: task === undefined, isAnyAlive: () => !peers.haveEnded } },
         join: (stop) => join(run, peers, secret, stop),
         conclude: async (end) => ({ ...end, killedHere: peers.killed }),
@@ -182,7 +180,7 @@ async function join(
   { command, runId }: LocalRun,
   peers: LocalPeers,
   secret: Uint8Array | null,
-  stop: Promise<unknown>,
+  stop: AbortSignal,
 ): Promise<Mesh> {
   // These peers may all be starting on one busy CPU. If one of them fails, the search ends at once.
   const flags = { runId, secretFile: command.secretFile, noMdns: true, peer: [], wait: 4 * FIND_PEER_MS }
@@ -200,7 +198,7 @@ async function leave(peers: LocalPeers, names: readonly string[], leaving: Leavi
   const kept = await leavePeers(
     names.map((name) => toLeave(peers, name, leaving.end)),
     // Copying on this machine is quick.
-    { ...leaving, quit: null },
+    { ...leaving, quit: undefined },
   )
   // After an error, the logs may say why.
   const { end } = leaving
@@ -265,7 +263,7 @@ function toLeave(peers: LocalPeers, name: string, end: SessionEnd | null): PeerT
  */
 export async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
   const all = names.map((name) => toLeave(peers, name, end))
-  return (await leavePeers(all, { started: 'unknown', end, quit: null, aftermath: newAftermath() })).length === 0
+  return (await leavePeers(all, { started: 'unknown', end, aftermath: newAftermath() })).length === 0
 }
 
 async function copyEventLogs(peers: LocalPeers, name: string, folder: string): Promise<void> {

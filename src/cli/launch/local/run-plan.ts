@@ -1,5 +1,6 @@
 /** `paceline run` for programs: docs/reference/library.md. It prints no results, handles no signals and doesn't end the process. */
 
+import { addAbortListener } from 'node:events'
 import { z } from 'zod'
 import { type AgentState, type PlanView, totalsOf } from '../../../agent/control/progress.ts'
 import type { LogLine } from '../../../agent/events.ts'
@@ -14,7 +15,7 @@ import { AGENTS_MAX, type Options, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
 import { checkFaults } from '../../session/fault-flags.ts'
 import { whyOf } from '../../session/last-lines.ts'
-import type { StopReason } from '../../session/signals.ts'
+import { Stopped } from '../../session/stop.ts'
 import { namesFor, runOnLocalPeers } from './run-local.ts'
 
 export interface RunPlanOptions {
@@ -129,11 +130,10 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
     }
   }
 
-  const stopped = Promise.withResolvers<StopReason>()
-  const stop = () => stopped.resolve('program')
-  signal.addEventListener('abort', stop)
+  const orderly = new AbortController()
+  using _onAbort = addAbortListener(signal, () => orderly.abort(new Stopped('program')))
   const end = await runOnLocalPeers(command, plan, null, {
-    signals: { first: stopped.promise, second: new Promise(() => {}) },
+    stop: { orderly: orderly.signal, atOnce: new AbortController().signal },
     noted: {
       note: {
         origin: { version: ownVersion(), label: options.label, ...(command.runId === null && { isNewRun: true }) },
@@ -141,7 +141,7 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
     },
     onView: (view) => void tell(options.onProgress, progressOf(view)),
     onEvent: options.onEvent && ((event) => void tell(options.onEvent, event)),
-  }).finally(() => signal.removeEventListener('abort', stop))
+  })
   signal.throwIfAborted()
 
   const { summary, exit } = end

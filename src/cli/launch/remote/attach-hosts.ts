@@ -3,6 +3,7 @@
 import type { Mesh } from '../../../mesh/mod.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { PacelineError, withLines } from '../../../shared/errors.ts'
+import { unlessAborted } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { tellEnd } from '../../session/ending.ts'
@@ -11,7 +12,7 @@ import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { followSession, type SessionEnd } from '../../session/session.ts'
 import { newAftermath, withAddition } from '../../session/session-end.ts'
-import { nextSignal, StoppedEarly, type StopSignals, watchSignals } from '../../session/signals.ts'
+import { quitFromNow, type Stop, takeStop } from '../../session/stop.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
 import { leaveAndTell } from '../leave-and-tell.ts'
@@ -34,7 +35,7 @@ interface Attaching {
   readonly runId: string
   /** What this machine has saved under that ID. */
   readonly state: RunState | null
-  readonly signals: StopSignals
+  readonly stop: Stop
   readonly live?: LiveView | null
   readonly servers?: Servers | null
 }
@@ -52,15 +53,10 @@ type StateWithKey = RunState & { readonly secret: string }
 export async function attachToRun(command: Options<'run'>, runId: string): Promise<number> {
   const state = await loadRun(runId)
   const launcher = await launcherOfRun(command, runId, state?.site ?? null)
-  const live = await startLiveView(command, { runId, isAttachable: true })
-  const signals = watchSignals()
-  try {
-    const servers = await startServers(command, signals.first)
-    if (servers === 'cancelled') throw new StoppedEarly(await signals.first)
-    return await attachWith(launcher, { command, runId, state, signals, live, servers }).finally(() => servers?.close())
-  } finally {
-    await live?.close()
-  }
+  await using live = await startLiveView(command, { runId, isAttachable: true })
+  const stop = takeStop()
+  await using servers = await startServers(command, stop.orderly)
+  return await attachWith(launcher, { command, runId, state, stop, live, servers })
 }
 
 /**
@@ -73,28 +69,22 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
 
   const isListed = command.hosts !== null || command.hostsFile !== null
   const saved = !isListed && state?.site.kind === launcher.site.kind ? state : null
-  const found = await Promise.race([findRun(launcher, runId, saved), attaching.signals.first])
-  if (typeof found === 'string') throw new StoppedEarly(found)
-
-  try {
-    const { targets, peers, silent } = found
-    const answering = peers.filter(({ hasFiles }) => hasFiles)
-    if (answering.length === 0) {
-      await forgetGone(runId, found)
-      throw await notFound(launcher, attaching, found)
-    }
-
-    const started = await howStarted(answering, runId)
-    const ownFolders = started?.ownFolders ?? []
-    const run = new HostedRun(peers, { runId, launcher, targets, silent, ownFolders, out: command.out })
-    return await followToEnd(launcher, { ...attaching, found, started, run }).finally(() => run.close())
-  } finally {
-    await Promise.all(found.hosts.map((host) => host.close()))
+  await using found = await unlessAborted(attaching.stop.orderly, findRun(launcher, runId, saved))
+  const { targets, peers, silent } = found
+  const answering = peers.filter(({ hasFiles }) => hasFiles)
+  if (answering.length === 0) {
+    await forgetGone(runId, found)
+    throw await notFound(launcher, attaching, found)
   }
+
+  const started = await howStarted(answering, runId)
+  const ownFolders = started?.ownFolders ?? []
+  await using run = new HostedRun(peers, { runId, launcher, targets, silent, ownFolders, out: command.out })
+  return await followToEnd(launcher, { ...attaching, found, started, run })
 }
 
 async function followToEnd(launcher: Launcher, attached: Attached): Promise<number> {
-  const { runId, found, run, signals, live } = attached
+  const { runId, found, run, stop, live } = attached
   const heard = await listen(attached)
   if (heard === UNHEARD && attached.servers) {
     say(
@@ -102,7 +92,7 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
     )
   }
   await attached.servers?.close()
-  const concluded = await run.conclude(heard, signals.first)
+  const concluded = await run.conclude(heard, stop.orderly)
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
 
   // A user who stops watching leaves the run alone.
@@ -111,10 +101,10 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
     return end.exit
   }
 
-  const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), nextSignal()]
+  const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), quitFromNow()]
   const left = forgetGone(runId, found).then(() => run.leave({ started: 'yes', end, quit, looseEnds, aftermath }))
   const whole = await leaveAndTell(end, { left, aftermath, looseEnds, quit }, (told) => tell(told, launcher, attached))
-  await live?.linger(whole, signals.first)
+  await live?.linger(whole, stop.orderly)
   return whole.exit
 }
 
@@ -148,38 +138,35 @@ async function listen(attached: Attached): Promise<SessionEnd> {
 
 /** Null if no agent tells its plan: they may have ended with it a moment ago. */
 async function followLive(attached: Attached, state: StateWithKey): Promise<SessionEnd | null> {
-  const { command, runId, run, signals } = attached
+  const { command, runId, run, stop } = attached
   const { session } = run
   const folders = run.peers.map(({ at }) => at)
-  const mesh = await joinOnHosts(folders, state, Promise.race([signals.first, session.cutOff])).catch(nullIf('NO_PEER'))
+  const searching = AbortSignal.any([stop.orderly, session.hosts.gaveUp])
+  await using mesh = await joinOnHosts(folders, state, searching).catch(nullIf('NO_PEER'))
   if (mesh === null) return null
 
-  try {
-    const running = await findPlan(mesh, runId).catch(nullIf('NO_PLAN'))
-    if (running === null) return null
-    const { plan, submission } = running
-    attached.run.tellEnds(mesh)
-    if (hasRejoin(plan)) await keepPeers(attached, state, plan, mesh)
+  const running = await findPlan(mesh, runId).catch(nullIf('NO_PLAN'))
+  if (running === null) return null
+  const { plan, submission } = running
+  attached.run.tellEnds(mesh)
+  if (hasRejoin(plan)) await keepPeers(attached, state, plan, mesh)
 
-    return await followSession({
-      ...session,
-      mesh,
-      runId,
-      plan,
-      signals,
-      attachedTo: submission,
-      watcher: attached.live?.follow({ mesh, plan, isAttached: true }),
-      servers: attached.servers,
-      agents: null,
-      out: command.out,
-      quiet: command.json,
-      detach: false,
-      quitBeforeStart: true,
-      onStarted: () => {},
-    })
-  } finally {
-    await mesh.close()
-  }
+  return await followSession({
+    ...session,
+    mesh,
+    runId,
+    plan,
+    stop,
+    attachedTo: submission,
+    watcher: attached.live?.follow({ mesh, plan, isAttached: true }),
+    servers: attached.servers,
+    agents: null,
+    out: command.out,
+    quiet: command.json,
+    detach: false,
+    quitBeforeStart: true,
+    onStarted: () => {},
+  })
 }
 
 function nullIf(code: string): (error: unknown) => null {

@@ -1,6 +1,6 @@
 /** Makes one result folder from the files of peers that have ended. */
 
-import { mkdtemp, rename, rm } from 'node:fs/promises'
+import { mkdtempDisposable, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { isDecided } from '../../../agent/control/follow.ts'
 import { witnessesOf } from '../../../agent/editions/witnesses.ts'
@@ -158,13 +158,11 @@ async function writtenBy(peers: readonly PeerFolder[]): Promise<Written[]> {
 }
 
 async function withEarlier(written: Written, out: string): Promise<Most> {
-  const draft = await mkdtemp(path.join(out, '.paceline-'))
-  try {
-    await fetchFiles(written.at, ['results/*/decisions.jsonl'], (name) => path.join(draft, ...name.split('/').slice(1)))
-    const earlier = await folderOfSamePlan(out, path.join(draft, written.folder))
-    const known = earlier !== null && (await readDecisions(earlier)).length > written.agreed ? earlier : null
-    return { ...written, earlier, known }
-  } finally {
-    await rm(draft, { recursive: true, force: true })
-  }
+  await using draft = await mkdtempDisposable(path.join(out, '.paceline-'))
+  await fetchFiles(written.at, ['results/*/decisions.jsonl'], (name) =>
+    path.join(draft.path, ...name.split('/').slice(1)),
+  )
+  const earlier = await folderOfSamePlan(out, path.join(draft.path, written.folder))
+  const known = earlier !== null && (await readDecisions(earlier)).length > written.agreed ? earlier : null
+  return { ...written, earlier, known }
 }

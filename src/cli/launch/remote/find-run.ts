@@ -9,9 +9,10 @@ import { findPeers, type PeerFolder, startedOn } from './remote-peer.ts'
 import type { RunState } from './run-state.ts'
 import { type HowStarted, readStarted } from './started.ts'
 
-export interface FoundRun {
+/** Disposing it closes its hosts. */
+export interface FoundRun extends AsyncDisposable {
   readonly targets: readonly string[]
-  /** Those that could be reached. The caller closes them. */
+  /** Those that could be reached. */
   readonly hosts: readonly Host[]
   /** Each has been looked at once. */
   readonly peers: readonly HostedPeer[]
@@ -54,7 +55,9 @@ export async function findRun(
   const unanswered = peers.filter(({ state }) => state === 'unknown').map(({ target }) => target)
   const missing = [...new Set([...unreached, ...found.silent, ...unanswered])]
   const gone = missing.length === 0 ? [] : await launcher.goneOf(missing)
-  return { targets, hosts, peers, silent: missing.filter((target) => !gone.includes(target)), gone }
+  const silent = missing.filter((target) => !gone.includes(target))
+  const close = async (): Promise<void> => void (await Promise.all(hosts.map((host) => host.close())))
+  return { targets, hosts, peers, silent, gone, [Symbol.asyncDispose]: close }
 }
 
 function savedOn(hosts: readonly Host[], saved: RunState): PeerFolder[] {

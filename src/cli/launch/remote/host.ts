@@ -103,6 +103,10 @@ export abstract class Host {
   async close(): Promise<void> {
     for (const server of this.#servers) server.close()
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 }
 
 /** Escapes backslashes and line breaks, and so returns one line from which `printf %b` makes the text again. */

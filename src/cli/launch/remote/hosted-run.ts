@@ -10,12 +10,11 @@ import type { Mesh } from '../../../mesh/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../../shared/exit-codes.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
-import { atMost } from '../../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../../shared/system/at-most.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
 import type { SessionEnd, SessionOptions } from '../../session/session.ts'
-import { NO_RESULTS, OUT_OF_REACH, quitBy, withAddition } from '../../session/session-end.ts'
-import type { StopReason } from '../../session/signals.ts'
+import { NO_RESULTS, OUT_OF_REACH, quitIfStopped, withAddition } from '../../session/session-end.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
@@ -66,7 +65,9 @@ export class HostedRun {
   #ended: EndedPeers | null = null
   /** By the wall clock, which also counts sleep. */
   #heardAt = Date.now()
-  #isStopWanted = false
+  readonly #gaveUp = new AbortController()
+  /** Fires when the user asks to stop the plan, and shouldn't wait long for hosts that can't be told. */
+  #stop: AbortSignal | undefined
 
   constructor(peers: readonly HostedPeer[], options: HostedRunOptions) {
     this.#options = options
@@ -87,15 +88,13 @@ export class HostedRun {
   }
 
   /** The options for the session that follows the plan. That session waits for silent agents until the lookout gives up. */
-  get session(): Required<Pick<SessionOptions, 'cutOff' | 'onHeard' | 'onView'>> {
+  get session(): Required<Pick<SessionOptions, 'hosts' | 'onView'>> {
+    const heard = (): void => {
+      this.#heardAt = Date.now()
+      this.#lookout.heard()
+    }
     return {
-      cutOff: this.#lookout.outcome.then((outcome) =>
-        outcome === 'over' && this.#hasHeardAll() ? 'ended' : 'unreachable',
-      ),
-      onHeard: () => {
-        this.#heardAt = Date.now()
-        this.#lookout.heard()
-      },
+      hosts: { heard, gaveUp: this.#gaveUp.signal },
       onView: (view) => {
         this.#restarts?.see(view)
         this.#ended?.see(view)
@@ -103,9 +102,13 @@ export class HostedRun {
     }
   }
 
-  /** Starts to watch the peers through their hosts. Call it once the plan is accepted. */
-  watch(): void {
-    this.#lookout.start()
+  /** Starts to watch the peers through their hosts. Call it once the plan is accepted. `stop`: only for a command that can stop the plan. */
+  watch(stop?: AbortSignal): void {
+    this.#stop = stop
+    this.#lookout.start(stop)
+    void this.#lookout.outcome.then((outcome) => {
+      this.#gaveUp.abort(outcome === 'over' && this.#hasHeardAll() ? 'ended' : 'unreachable')
+    })
   }
 
   /** From now on, the agents are told which of their processes have ended. `started`: those that this command has started. */
@@ -129,12 +132,6 @@ export class HostedRun {
     return (await stateOf(peer.at)) === 'ended'
   }
 
-  /** Notes that the user has asked to stop the plan, and shouldn't wait long for hosts that can't be told. */
-  wantStop(): void {
-    this.#isStopWanted = true
-    this.#lookout.wantStop()
-  }
-
   /** Starts lost peers again, until the plan ends. */
   keepPeers(agents: readonly HostedAgent[], options: Omit<RestartOptions, 'launcher' | 'isInTouch'>): void {
     const { launcher } = this.#options
@@ -152,12 +149,12 @@ export class HostedRun {
   }
 
   /** Completes the end that a session has heard with what the hosts and the launcher know. `quit` ends the wait for them. */
-  async conclude(heard: SessionEnd, quit: Promise<StopReason>): Promise<SessionEnd> {
+  async conclude(heard: SessionEnd, quit: AbortSignal): Promise<SessionEnd> {
     this.#restarts?.stop()
     try {
-      const cancelled = quit.then((reason) => ({ ...quitBy(reason), plan: heard.plan, results: heard.results }))
-      const end = (await this.#mayKnowMore(heard)) ? await Promise.race([this.#endOnHosts(heard), cancelled]) : heard
-      const exit = this.#isStopWanted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
+      const known = (await this.#mayKnowMore(heard)) ? await untilAborted(quit, this.#endOnHosts(heard)) : heard
+      const end = known === 'late' ? { ...quitIfStopped(quit.reason), plan: heard.plan, results: heard.results } : known
+      const exit = this.#stop?.aborted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
       return await this.#withCause(await withLossInPartial({ ...end, exit }))
     } finally {
       this.#lookout.close()
@@ -214,8 +211,7 @@ export class HostedRun {
       }
 
       this.#lookout = new Lookout(this.#peers)
-      this.#lookout.start()
-      if (this.#isStopWanted) this.#lookout.wantStop()
+      this.#lookout.start(this.#stop)
     }
   }
 
@@ -285,7 +281,7 @@ export class HostedRun {
   }
 
   /** Stops watching and restarting the peers. The peers themselves go on. */
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#lookout.close()
     await this.#restarts?.close()
   }
@@ -312,7 +308,7 @@ const FIND_HOSTS_MAX = 128
 export async function joinOnHosts(
   hosts: readonly { readonly host: Host }[],
   { run: runId, port, secret }: { readonly run: string; readonly port: number; readonly secret: string },
-  stop?: Promise<unknown>,
+  stop?: AbortSignal,
 ): Promise<Mesh> {
   const { normalizeSecret } = await import('../../../mesh/mod.ts')
   const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))

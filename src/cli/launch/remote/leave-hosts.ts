@@ -95,7 +95,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const left = [...(await leavePeers(toLeave, leaving)).map(({ target }) => target), ...silent]
   if (removesLast) {
     const removals = peers.flatMap(({ at: { host } }) => (stopped.has(host.target) ? removeOwn(host) : []))
-    await atMost(REMOVE_MS, Promise.race([Promise.all(removals), leaving.quit ?? new Promise(() => {})]))
+    await atMost(REMOVE_MS, Promise.all(removals), leaving.quit)
   }
   warnings.tell()
   const gone = left.length === 0 ? [] : await launcher.goneOf(left)

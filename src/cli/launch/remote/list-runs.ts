@@ -95,14 +95,10 @@ export async function listPeersOn(
   target: string,
   use?: (listing: Listing) => Promise<unknown>,
 ): Promise<Listing> {
-  const host = await launcher.connect(target)
-  try {
-    const listing = await listOn(host)
-    await use?.(listing)
-    return listing
-  } finally {
-    await host.close()
-  }
+  await using host = await launcher.connect(target)
+  const listing = await listOn(host)
+  await use?.(listing)
+  return listing
 }
 
 /**

@@ -3,6 +3,7 @@
  * can't decide that: through a tunnel, a peer that has ended looks the same as a broken connection.
  */
 
+import { addAbortListener } from 'node:events'
 import { abortWaitMs } from '../../../barrier/mod.ts'
 import type { PeerState } from './remote-peer.ts'
 
@@ -58,7 +59,7 @@ export class Lookout {
   #timer: NodeJS.Timeout | undefined
   #awakeMs = 0
   #silence = silenceSince(0)
-  #stopWantedAt: number | null = null
+  #stoppedAt: number | null = null
 
   constructor(peers: readonly Watched[]) {
     this.#peers = peers
@@ -77,8 +78,10 @@ export class Lookout {
     return this.#awakeMs - this.#silence.since < QUIET_MS
   }
 
-  /** Starts to watch for silence. Call it once the plan is accepted. */
-  start(): void {
+  /** Starts to watch for silence. Call it once the plan is accepted. `stop` fires when the user asks to stop the plan. */
+  start(stop?: AbortSignal): void {
+    if (stop !== undefined) addAbortListener(stop, () => (this.#stoppedAt ??= this.#awakeMs))
+
     let tickAt = performance.now()
     this.#timer ??= setInterval(() => {
       const elapsedMs = performance.now() - tickAt
@@ -90,11 +93,6 @@ export class Lookout {
 
   heard(): void {
     this.#silence = silenceSince(this.#awakeMs)
-  }
-
-  /** The user has asked to stop the plan. */
-  wantStop(): void {
-    this.#stopWantedAt ??= this.#awakeMs
   }
 
   close(): void {
@@ -124,7 +122,7 @@ export class Lookout {
     if (state === 'working') silence.workingAt = this.#awakeMs
     if (state === 'working' && !peer.isFrozen()) silence.movingAt = this.#awakeMs
     // After Ctrl-C, hosts stop their peers themselves if the mesh stays silent for longer than an abort can take.
-    const isAbortOverdue = this.#stopWantedFor(this.#silence.since) >= abortWaitMs(this.#peers.length)
+    const isAbortOverdue = this.#stoppingFor(this.#silence.since) >= abortWaitMs(this.#peers.length)
     if (state === 'working' && isAbortOverdue) void peer.stop()
 
     const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MS + (this.#awakeMs - silence.since) / 10)
@@ -138,14 +136,14 @@ export class Lookout {
 
     if (isNoneAtWork && !found.includes('unknown')) return 'over'
     if (decidedAt !== null) return this.#awakeMs - decidedAt >= LAST_HOSTS_MS ? 'over' : null
-    if (this.#stopWantedFor(workingAt) >= STOPPING_MS) return 'not stopped'
+    if (this.#stoppingFor(workingAt) >= STOPPING_MS) return 'not stopped'
     if (isNoneAtWork && this.#peers.some((peer) => peer.isRefused())) return 'refused'
     return this.#awakeMs - movingAt >= GIVE_UP_MS ? 'unreachable' : null
   }
 
   /** How long the user has been waiting for a stop, counted from `since` at the earliest. */
-  #stopWantedFor(since: number): number {
-    return this.#stopWantedAt === null ? 0 : this.#awakeMs - Math.max(since, this.#stopWantedAt)
+  #stoppingFor(since: number): number {
+    return this.#stoppedAt === null ? 0 : this.#awakeMs - Math.max(since, this.#stoppedAt)
   }
 }
 

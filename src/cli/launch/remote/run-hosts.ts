@@ -1,5 +1,6 @@
 /** The peers of a run on the hosts of a launcher: checks the hosts, installs the program, and starts and leaves the peers. */
 
+import { addAbortListener } from 'node:events'
 import { hasRejoin, type Plan, withAgents } from '../../../plan/mod.ts'
 import { plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
@@ -10,6 +11,7 @@ import { checkFaults } from '../../session/fault-flags.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import type { Aftermath } from '../../session/session-end.ts'
+import type { Stop } from '../../session/stop.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
 import type { PeerSet, StartedPeers } from '../flow.ts'
@@ -49,7 +51,6 @@ export class HostPeers implements PeerSet {
   #run: HostedRun | null = null
   #deathWatch: DeathWatch | null = null
   #secret = ''
-  #isCancelled = false
 
   constructor({ command, runId, plan, announcement, line }: NewRun, launcher: Launcher, ownFolders: readonly string[]) {
     this.#runId = runId
@@ -68,14 +69,14 @@ export class HostPeers implements PeerSet {
     return this.#command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
   }
 
-  async start(cancelled: Promise<unknown>): Promise<StartedPeers | null> {
+  async start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers> {
     const progress = new HostProgress()
-    void cancelled.then(() => progress.close())
+    addAbortListener(stop.orderly, () => progress.close())
     const { port, secretFile, envFile, detach, backAfter } = this.#command
     const environment = envFile === null ? {} : shellVariables(await readEnvironment(envFile))
     const { wanted } = this.#plan
     const targets = await this.#launcher.acquire()
-    if (this.#isCancelled) return null
+    stop.orderly.throwIfAborted()
     const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
     this.#targets = planned.map(({ target }) => target)
     const names = planned.map(({ name }) => name)
@@ -95,7 +96,7 @@ export class HostPeers implements PeerSet {
     this.#secret =
       secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)
     if (!this.#secret.endsWith('\n')) this.#secret += '\n'
-    if (this.#isCancelled) return null
+    stop.orderly.throwIfAborted()
     const settings = {
       ...{ runId: this.#runId, command: this.#command, plan: this.#plan, secret: this.#secret, environment },
       ownFolders: this.#ownFolders,
@@ -107,8 +108,7 @@ export class HostPeers implements PeerSet {
       const folder = peerFolder(ready.facts.home, this.#runId, this.#startedAt, ready.name)
       return { ...ready, folder, atStart: atStartOf(ready), peer: startPeer(ready, settings, { folder, others }) }
     })
-    const failure = Promise.race(agents.map(({ peer }) => failureOf(peer, () => this.#run?.isWatched === true)))
-    failure.catch(() => {})
+    for (const { peer } of agents) void failIfEndedEarly(peer, () => this.#run?.isWatched === true).catch(onFailure)
 
     const peers = agents.map(({ peer }) => new HostedPeer(peer.at, this.#launcher, peer))
     const run = new HostedRun(peers, {
@@ -127,26 +127,24 @@ export class HostPeers implements PeerSet {
     return {
       names: this.#hosts.map(({ name }) => name),
       plan: this.#plan,
-      failure,
       session: run.session,
-      join: async (stop) => {
-        const mesh = await joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, stop)
-        await tryNetwork(mesh, this.#hosts, port, stop, progress)
+      join: async (signal) => {
+        const mesh = await joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, signal)
+        await tryNetwork(mesh, this.#hosts, port, signal, progress)
         return mesh
       },
-      onStarted: (mesh, stopWanted) => {
+      onStarted: (mesh) => {
         if (detach) return
-        run.watch()
+        run.watch(stop.orderly)
         run.tellEnds(
           mesh,
           agents.flatMap(({ peer }) => peer ?? []),
         )
-        void stopWanted.then(() => run.wantStop())
         if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(agents, { settings, mesh, pauseMs: backAfter })
       },
-      conclude: async (end, quit) => {
+      conclude: async (end) => {
         if (end.status === 'accepted') return await this.#save(run).then(() => end)
-        return await run.conclude(end, quit)
+        return await run.conclude(end, stop.atOnce)
       },
     }
   }
@@ -165,20 +163,18 @@ export class HostPeers implements PeerSet {
   }
 
   async leave(leaving: Leaving): Promise<void> {
-    this.#isCancelled = true
     const { end } = leaving
-    const run = this.#run
-    try {
-      const hasFailed = end === null && this.#targets.length > 0
-      const why = hasFailed ? await whyEnded({ launcher: this.#launcher, targets: this.#targets }) : null
-      if (why !== null) say(`note: ${why}`)
+    await using held = new AsyncDisposableStack()
+    const run = held.use(this.#run)
+    held.defer(async () => void (await Promise.all(this.#hosts.map(({ host }) => host.close()))))
 
-      if (run === null) await this.#launcher.release([])
-      else if (end?.status === 'accepted' || end?.mayGoOn) await this.#letGo(run, end, leaving.aftermath)
-      else await this.#stop(run, leaving)
-    } finally {
-      await Promise.all([...this.#hosts.map(({ host }) => host.close()), run?.close()])
-    }
+    const hasFailed = end === null && this.#targets.length > 0
+    const why = hasFailed ? await whyEnded({ launcher: this.#launcher, targets: this.#targets }) : null
+    if (why !== null) say(`note: ${why}`)
+
+    if (run === null) await this.#launcher.release([])
+    else if (end?.status === 'accepted' || end?.mayGoOn) await this.#letGo(run, end, leaving.aftermath)
+    else await this.#stop(run, leaving)
   }
 
   /** The plan goes on without this command. */
@@ -208,11 +204,10 @@ export class HostPeers implements PeerSet {
 }
 
 /** Rejects when the peer or its connection ends, unless it has got its plan: the command may hear of the acceptance later. */
-async function failureOf(peer: RemotePeer, isAccepted: () => boolean): Promise<never> {
+async function failIfEndedEarly(peer: RemotePeer, isAccepted: () => boolean): Promise<void> {
   await peer.isCutOff()
   const hasPlan = isAccepted() || ['working', 'decided'].includes(await stateOf(peer.at))
-  if (hasPlan) return await new Promise<never>(() => {})
-  throw await peer.failure()
+  if (!hasPlan) throw await peer.failure()
 }
 
 function atStartOf({ facts: { addresses, isBetweenBoots }, mounts }: ReadyHost): AtStart {

@@ -50,18 +50,15 @@ export async function tryNetwork(
   mesh: Mesh,
   hosts: readonly PlannedHost[],
   port: number,
-  stop: Promise<unknown>,
+  stop: AbortSignal,
   progress = new HostProgress(),
 ): Promise<void> {
   if (hosts.length < 2) return
-  const stopped = new AbortController()
-  const abort = (): void => stopped.abort()
-  stop.then(abort, abort)
 
-  const waiting = waitForAgents(mesh, hosts, stopped.signal)
+  const waiting = waitForAgents(mesh, hosts, stop)
   const agents = await progress.during('Starting agents', hosts.length, () => agentsOf(mesh).length, waiting)
-  const found = await tryPaths(mesh, hosts, agents, stopped.signal, progress)
-  if (stopped.signal.aborted) return
+  const found = await tryPaths(mesh, hosts, agents, stop, progress)
+  if (stop.aborted) return
 
   const rows = networkProblems(found, port)
   if (rows.length > 0) {

@@ -3,6 +3,7 @@
 import { PacelineError, withLines } from '../../../shared/errors.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { plural } from '../../../shared/format.ts'
+import { untilAborted } from '../../../shared/system/at-most.ts'
 import { say } from '../../terminal/say.ts'
 import type { Problem } from '../remote/host.ts'
 import { nameHosts } from '../remote/host-list.ts'
@@ -22,10 +23,10 @@ const CHECKS_AT_ONCE = 256
 const LOGIN_MS_EACH = 500
 
 /**
- * Reads each server of the list once, and returns them ready for a session. Gives up if `cancelled` comes first. Throws `BAD_SERVERS`,
- * or `SERVERS_UNREADABLE` with a table of the problems.
+ * Reads each server of the list once, and returns them ready for a session. Throws `BAD_SERVERS`, or `SERVERS_UNREADABLE`
+ * with a table of the problems, or the reason of `stop` if that comes first.
  */
-export async function openServers(list: string, cancelled: Promise<unknown>): Promise<Servers | 'cancelled'> {
+export async function openServers(list: string, stop: AbortSignal): Promise<Servers> {
   const listed = readServerList(list)
   const targets = listed.flatMap(({ address }) => (typeof address === 'string' ? address : []))
   if (targets.length > 0) checkThisMachine(targets.length, 'ssh')
@@ -45,15 +46,18 @@ export async function openServers(list: string, cancelled: Promise<unknown>): Pr
     const problem = await inTurn(() => server.check(loginMs))
     return problem === null ? [] : [[server.name, problem]]
   })
-  const problems = (await Promise.race([Promise.all(checks), cancelled.then(() => null)]))?.flat()
-  if (problems?.length === 0) {
+  const problems = await untilAborted(
+    stop,
+    Promise.all(checks).then((all) => all.flat()),
+  )
+  if (problems !== 'late' && problems.length === 0) {
     warnOfTwins(servers)
     warnOfReplies(servers)
     return servers
   }
 
   await servers.close()
-  if (problems === undefined) return 'cancelled'
+  if (problems === 'late') throw stop.reason
   const text = `Cannot read ${plural(problems.length, 'server')} of --servers, so nothing was started. Fix the cause, or leave ${problems.length === 1 ? 'it' : 'them'} out:`
   throw withLines(new PacelineError('SERVERS_UNREADABLE', text), tableOf(problems, 'server'))
 }

@@ -189,16 +189,16 @@ export class Servers implements ServerReading {
       this.#tell('dropped', "warning: some of the servers' rows couldn't be written, and are lost")
   }
 
-  async finish(hurry: Promise<unknown>): Promise<void> {
-    this.#finished ??= this.#finish(hurry)
+  async finish(quit: AbortSignal): Promise<void> {
+    this.#finished ??= this.#finish(quit)
     await this.#finished
   }
 
-  async #finish(hurry: Promise<unknown>): Promise<void> {
+  async #finish(quit: AbortSignal): Promise<void> {
     clearTimeout(this.#timer)
     if (this.#hasStarted) {
       const readings = this.all.filter(({ hasGap }) => !hasGap).map((server) => server.read())
-      await atMost(LAST_READING_MS, Promise.race([Promise.all([...readings, this.#clock?.settled]), hurry]))
+      await atMost(LAST_READING_MS, Promise.all([...readings, this.#clock?.settled]), quit)
     }
     this.#release()
     await this.close()
@@ -210,5 +210,9 @@ export class Servers implements ServerReading {
     clearTimeout(this.#timer)
     this.#clock?.close()
     await Promise.all(this.all.map((server) => server.close(0.9 * LAST_READING_MS)))
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
   }
 }

@@ -7,11 +7,11 @@ export type { Servers }
 
 /**
  * Connects to the servers, and reads each once. Call it before any agent starts: it throws if a server can't be read. Null without the
- * flag. It doesn't wait for the servers once `cancelled` has resolved.
+ * flag. If `stop` fires meanwhile, it throws that reason.
  */
 export async function startServers(
   { servers }: Pick<Options<'run'>, 'servers'>,
-  cancelled: Promise<unknown>,
-): Promise<Servers | 'cancelled' | null> {
-  return servers === null ? null : await (await import('./open-servers.ts')).openServers(servers, cancelled)
+  stop: AbortSignal,
+): Promise<Servers | null> {
+  return servers === null ? null : await (await import('./open-servers.ts')).openServers(servers, stop)
 }

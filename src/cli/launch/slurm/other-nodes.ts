@@ -24,7 +24,7 @@ export interface Removal {
   /** Resolves to the folders that stay on this node. */
   readonly left: Promise<readonly string[]>
   readonly aftermath: Aftermath
-  readonly quit: Promise<unknown> | null
+  readonly quit: AbortSignal | undefined
 }
 
 /** Returns the first of these agents that the last stage has counted. Its task writes the results if the first one may be dead. */
@@ -45,7 +45,7 @@ export async function shareRemoval(tasks: Tasks, { end, left, aftermath, quit }:
   const lost = lossesIn(end)
   const others = agents.filter(({ name }) => name !== own)
   const living = lost.has(own) ? [] : others.filter(({ name }) => !lost.has(name))
-  const line = { port, secret, patienceMs: HEALTHY_STOP_MS, quit: quit ?? new Promise(() => {}) }
+  const line = { port, secret, patienceMs: HEALTHY_STOP_MS, quit }
 
   // A task that prints has the results to write before it listens.
   const telling = living

@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { untilAborted } from '../../../shared/system/at-most.ts'
 
 const newsSchema = z.object({ name: z.string(), left: z.array(z.string()) })
 
@@ -21,7 +22,7 @@ export interface Line {
   /** How long to wait for the other side, ms. */
   readonly patienceMs: number
   /** Ends the wait. */
-  readonly quit: Promise<unknown>
+  readonly quit?: AbortSignal | undefined
 }
 
 const GREETING = 'paceline-removal '
@@ -56,7 +57,7 @@ export async function hearNews(awaited: readonly string[], line: Line): Promise<
 
   try {
     await once(server.on('error', over.reject).listen(line.port), 'listening').catch(() => {})
-    await Promise.race([over.promise, line.quit])
+    await untilAborted(line.quit, over.promise)
     return heard
   } finally {
     clearTimeout(patience)
@@ -68,13 +69,15 @@ export async function hearNews(awaited: readonly string[], line: Line): Promise<
 /** Tells the task on `host`, which may not listen yet. Resolves when it has heard, or when the patience is over. */
 export async function tellNews(news: News, host: string, line: Line): Promise<void> {
   const giveUpAt = performance.now() + line.patienceMs
-  const quit = line.quit.then(() => true)
 
   while (performance.now() < giveUpAt) {
     const socket = connect(line.port, host)
-    const isOver = await Promise.race([send(socket, news, line.secret).catch(() => false), quit])
+    const isHeard = await untilAborted(
+      line.quit,
+      send(socket, news, line.secret).catch(() => false),
+    )
     socket.destroy()
-    if (isOver) return
+    if (isHeard !== false) return
     await sleep(RETRY_MS)
   }
 }

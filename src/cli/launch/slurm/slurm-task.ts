@@ -10,7 +10,7 @@ import { abortWaitMs } from '../../../barrier/mod.ts'
 import { hasRejoin, timeNeeded, withAgents } from '../../../plan/mod.ts'
 import { FILE_LIST, LateWork, newFolder, readDecisions, readFileList } from '../../../results/mod.ts'
 import { inputError, PacelineError } from '../../../shared/errors.ts'
-import { atMost } from '../../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../../shared/system/at-most.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
@@ -22,7 +22,7 @@ import { checkOut } from '../../session/mounts.ts'
 import { agreedIn } from '../../session/partial-results.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { newAftermath } from '../../session/session-end.ts'
-import { watchSignals } from '../../session/signals.ts'
+import { stoppedBy, takeStop } from '../../session/stop.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
 import { sayAftermath } from '../leave-and-tell.ts'
@@ -103,7 +103,7 @@ export async function runAsTask(
     await checkOut(command.out)
     const secret = await readSecret(command.secretFile)
     const end = await runOnLocalPeers(command, plan, secret, {
-      ...{ signals: watchSignals(), task, ownFolders, noted: launched.noted },
+      ...{ stop: takeStop(), task, ownFolders, noted: launched.noted },
       // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
       onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
       onRemoval: (removal) => shareRemoval({ ...tasks, secret }, removal),
@@ -138,17 +138,14 @@ async function takePart(
   // The file is removed when the plan starts.
   const secret = await readSecret(command.secretFile)
   const peers = new LocalPeers({ runId, names: [task.name], plan, command, task })
-  const signals = watchSignals()
+  const stop = takeStop()
   await peers.start()
-  const failure = await Promise.race([
-    peers.firstFailure,
-    peers.ended,
-    signals.first,
-    peers.untilUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
-  ])
+  const unused = peers.untilUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS)
+  const failure = await untilAborted(stop.orderly, Promise.race([peers.firstFailure, peers.ended, unused]))
+  const signal = stoppedBy(stop)
   // srun gives Ctrl-C to all tasks, and the first one aborts the plan. An agent that left now would miss that decision.
-  if (failure === 'SIGINT' && (await peers.resultsOf(task.name)).length > 0) {
-    await atMost(abortWaitMs(task.all.length), Promise.race([peers.ended, signals.second]))
+  if (signal === 'SIGINT' && (await peers.resultsOf(task.name)).length > 0) {
+    await atMost(abortWaitMs(task.all.length), peers.ended, stop.atOnce)
   }
   await peers.stop()
   // Tasks on other nodes may still write there. The last one removes the rest.
@@ -165,7 +162,7 @@ async function takePart(
     }
     isNeeded = true
     const end = await endOfFolder(folder)
-    await shareRemoval({ ...tasks, secret }, { end, left, aftermath, quit: signals.first })
+    await shareRemoval({ ...tasks, secret }, { end, left, aftermath, quit: stop.orderly })
     const remaining = firstRemaining(task.all, end)
     const isWriter = end.status === 'completed' && remaining === task.name
     let dir = await folderOfSamePlan(command.out, folder)
@@ -178,9 +175,9 @@ async function takePart(
     const hasLogs = dir !== null && (await keepLogs(peers, [task.name], { ...end, results: { dir } }))
 
     // Without a sign of an end, the others may go on without this agent for hours.
-    const isAborted = typeof failure === 'string' || status === 'aborted' || (await hasAbort(dir))
+    const isAborted = signal !== null || status === 'aborted' || (await hasAbort(dir))
     const waitMs = isAborted && status !== 'completed' ? stopPatienceMs(task.all.length) : 0
-    const isComplete = dir !== null && (await untilComplete(dir, waitMs, signals.second))
+    const isComplete = dir !== null && (await untilComplete(dir, waitMs, stop.atOnce))
 
     const own = await agreedIn(folder).catch(() => 0)
     const first = dir === null ? 0 : await agreedIn(dir).catch(() => 0)
@@ -206,11 +203,12 @@ async function hasAbort(dir: string | null): Promise<boolean> {
 }
 
 /** Waits until the first task has completed its result folder. Returns false if it hasn't after `waitMs`, or if `quit` comes first. */
-async function untilComplete(dir: string, waitMs: number, quit: Promise<unknown>): Promise<boolean> {
+async function untilComplete(dir: string, waitMs: number, quit: AbortSignal): Promise<boolean> {
   const giveUpAt = performance.now() + waitMs
   // It lists the folder, because a shared home may remember for a minute that a name was missing.
   while (!(await readdir(dir)).includes(FILE_LIST)) {
-    if (performance.now() >= giveUpAt || (await atMost(RESULTS_POLL_MS, quit)) !== 'late') return false
+    if (performance.now() >= giveUpAt || quit.aborted) return false
+    await untilAborted(quit, sleep(RESULTS_POLL_MS))
   }
   return true
 }

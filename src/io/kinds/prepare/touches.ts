@@ -23,9 +23,9 @@ export function watchPrepared(
 
   return (result) => {
     const { created, existed } = result.objects
-    const written = whole.map((touch) => atMost(created, touch))
+    const written = whole.map((touch) => limitedTo(created, touch))
     // The looks are in no figure, so no cache can improve them.
-    const found = whole.map((touch) => ({ ...atMost(existed, touch), op: 'stat', bytes: 0, skipsCache: true }))
+    const found = whole.map((touch) => ({ ...limitedTo(existed, touch), op: 'stat', bytes: 0, skipsCache: true }))
     return withTouches(result, work.skipVerification ? written : [...written, ...found])
   }
 }
@@ -51,7 +51,7 @@ function touchesOfShare(collection: Collection, share: Share, caches: CachePlace
 }
 
 /** Results don't say in which set the files were, so each set may have had all of them. */
-function atMost(files: number, touch: Touch): Touch {
+function limitedTo(files: number, touch: Touch): Touch {
   const passes = Math.min(1, files / touch.files)
   return { ...touch, passes, count: passes * touch.count, bytes: passes * touch.bytes }
 }

@@ -28,13 +28,14 @@ function watching(...states: (PeerState | 'refused' | 'frozen')[]) {
       stop,
     })),
   )
-  lookout.start()
+  const orderly = new AbortController()
+  lookout.start(orderly.signal)
 
   const after = async (ms: number) => {
     await vi.advanceTimersByTimeAsync(ms)
     return await Promise.race([lookout.outcome, 'waits'])
   }
-  return { lookout, states, look, stop, after }
+  return { lookout, orderly, states, look, stop, after }
 }
 
 it('asks no host while an agent is heard', async () => {
@@ -80,7 +81,7 @@ it.each([
 it('after Ctrl-C, gives up on silent hosts, and has those that answer stop their peers', async () => {
   const silent = watching('unknown')
   const answering = watching('working')
-  for (const { lookout } of [silent, answering]) lookout.wantStop()
+  for (const { orderly } of [silent, answering]) orderly.abort()
   expect([await silent.after(10_000), await answering.after(MINUTE)]).toEqual(['not stopped', 'waits'])
   expect(answering.stop).toHaveBeenCalled()
 })

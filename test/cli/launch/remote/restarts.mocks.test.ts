@@ -100,7 +100,6 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
     await leaveHosts(hosted, run, {
       started: 'yes',
       end: { ...quitBy('SIGINT'), results: { dir }, isWhole: true },
-      quit: null,
       aftermath: newAftermath(),
     })
     return `${dir}/agents/agent-2`

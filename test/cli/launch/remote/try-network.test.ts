@@ -62,7 +62,7 @@ describe('with 1,000 hosts', () => {
       return { documents, send, close: async () => {} }
     }
     const mesh = { peerId: 'client', peers: () => peers, openClient, close: async () => {} }
-    await tryNetwork(mesh as unknown as Mesh, planned, 4001, new Promise(() => {}))
+    await tryNetwork(mesh as unknown as Mesh, planned, 4001, new AbortController().signal)
     return asked
   }
 

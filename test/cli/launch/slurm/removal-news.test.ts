@@ -9,7 +9,7 @@ import { NO_RESULTS, newAftermath } from '../../../../src/cli/session/session-en
 import { freePort } from '../servers/real-servers.ts'
 
 async function newLine(): Promise<Line> {
-  return { port: await freePort(), secret: Buffer.from('key'), patienceMs: 30_000, quit: new Promise(() => {}) }
+  return { port: await freePort(), secret: Buffer.from('key'), patienceMs: 30_000 }
 }
 
 it('a task tries again while the agent still has the port', async () => {
@@ -31,7 +31,10 @@ it('a task with another key is not heard', async () => {
     patienceMs: 600,
   })
 
-  expect(await hearNews(['b'], { ...line, quit: told })).toEqual(new Map())
+  const quit = new AbortController()
+  void told.then(() => quit.abort())
+
+  expect(await hearNews(['b'], { ...line, quit: quit.signal })).toEqual(new Map())
 })
 
 it('the wait for a silent task ends', async () => {
@@ -47,7 +50,7 @@ it.for(['the user quits', 'the port is taken'])('a node that has not told may ha
   const agents = ['n1', 'n2'].map((name) => ({ name, target: name }))
   const end = { ...NO_RESULTS, status: 'completed', reason: '', exit: 0 } as const
   const aftermath = newAftermath()
-  const quit = why === 'the user quits' ? Promise.resolve() : null
+  const quit = why === 'the user quits' ? AbortSignal.abort() : undefined
 
   const tasks = { own: 'n1', agents, ownFolders: ['/data/paceline-run'], port, secret }
   await shareRemoval(tasks, { end, left: Promise.resolve([]), aftermath, quit })
