@@ -16,7 +16,7 @@ import {
   type WantedEdition,
 } from '../barrier/mod.ts'
 import { exitOf, NO_OUTLINE } from '../criteria/mod.ts'
-import { now } from '../io/mod.ts'
+import { now, Scope } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import {
   inWholeRun,
@@ -158,8 +158,8 @@ export function startAgent(options: AgentOptions): Agent {
     work.stages.noteLease(event)
     if (event.type === 'agent_progress') work.hear(event.from, event.data)
     if (event.type === 'run_stage') work.stages.run(event)
-    if (event.type === 'cancel_stage') work.stages.cancel(describeEnding(event.ending))
-    if (event.type === 'stop_stage') work.stages.stopForAbort(describeEnding(event.ending))
+    if (event.type === 'cancel_stage') work.stages.stop(describeEnding(event.ending), 'drop')
+    if (event.type === 'stop_stage') work.stages.stop(describeEnding(event.ending), 'report')
     if (event.type === 'progress') work.exchange.noteLost(event.digest.dead)
     if (event.type === 'decided') work.record(event)
     if (event.type === 'members_changed') work.change(event)
@@ -198,6 +198,7 @@ class PlanWork {
   readonly #written = Promise.withResolvers<Closing>()
   /** Resolves when the engine begins to remove its lock files. */
   readonly #releasing = Promise.withResolvers<void>()
+  readonly #untilWritten = new Scope()
   readonly #runtime: AgentRuntime
   readonly #faults: OwnFaults
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
@@ -280,7 +281,7 @@ class PlanWork {
     const owner = { planId: plan.uid, agent: this.agent, process: { peer: mesh.peerId, incarnation: mesh.incarnation } }
     await markOwner(folder.dir, owner)
     this.#owner = owner
-    void watchFolder(mesh, folder.dir, owner, this.#written.promise, (reason) => this.stages.stopForAbort(reason))
+    void watchFolder(mesh, folder.dir, owner, this.#untilWritten.signal, (reason) => this.stages.stop(reason, 'report'))
     if (!this.#runtime.isReturned) return
 
     for (const former of await takeOverFormer(folder, owner)) {
@@ -350,7 +351,7 @@ class PlanWork {
   }
 
   async leave(exit: number): Promise<number> {
-    this.stages.cancel(describeEnding(LEFT))
+    this.stages.stop(describeEnding(LEFT), 'drop')
     return await this.#end({ status: 'excluded', ending: LEFT, unilateral: false, reports: [], exit })
   }
 
@@ -415,6 +416,7 @@ class PlanWork {
     // Last, because a client that learns of it may stop this peer.
     this.#written.resolve({ type: 'written', isWhole: isWritten, left })
     this.#releasing.resolve()
+    this.#untilWritten.end()
     return exit
   }
 

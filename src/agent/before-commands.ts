@@ -33,7 +33,7 @@ export class BeforeCommands {
     this.#heard = heard
   }
 
-  /** Runs or awaits each command in its turn. Returns why the iteration must not run; null if it may. Call `close` afterwards. */
+  /** Runs or awaits each command in its turn. Returns why the iteration must not run; null if it may. */
   async pass(): Promise<IoError | null> {
     const { event, runtime, signal } = this.#stage
     // A load that has begun shows that the commands have succeeded.
@@ -50,7 +50,7 @@ export class BeforeCommands {
   }
 
   /** Stops repeating the outcomes of the own commands. Once the load has its start, every member has heard them. */
-  close(): void {
+  [Symbol.dispose](): void {
     clearInterval(this.#repeating)
   }
 
@@ -61,25 +61,21 @@ export class BeforeCommands {
     if (signal.aborted || (on !== null && !event.members.some((member) => member.name === on))) return null
 
     const report = (): void => onProgress({ ...NOT_BEGUN, command: name })
-    const reporting = setInterval(report, COMMAND_NEWS_MS)
+    using _reporting = setInterval(report, COMMAND_NEWS_MS)
     report()
-    try {
-      // A process that replaces a lost one doesn't know whether that has run the command.
-      if (on === runtime.agent && event.late === undefined) return await this.#run(command)
+    // A process that replaces a lost one doesn't know whether that has run the command.
+    if (on === runtime.agent && event.late === undefined) return await this.#run(command)
 
-      const barrier = runtime.start.spec.stages[event.sequence - 1]?.barrier
-      return await this.#heard.outcomeOf(event.sequence, command, {
-        signal,
-        crowdedMs: mesh.crowdedMs?.() ?? 0,
-        // An agent may be silent for as long as the barrier waits for it.
-        patienceMs: on === null ? 0 : (barrier?.lostAfterMs ?? 0),
-        isCutOff: () => awaitsLeader(mesh.status()),
-        // An agent that goes on alone has already waited for the others.
-        cutOffMaxMs: mesh.status().unilateral ? 0 : leaderlessMaxMs(barrier),
-      })
-    } finally {
-      clearInterval(reporting)
-    }
+    const barrier = runtime.start.spec.stages[event.sequence - 1]?.barrier
+    return await this.#heard.outcomeOf(event.sequence, command, {
+      signal,
+      crowdedMs: mesh.crowdedMs?.() ?? 0,
+      // An agent may be silent for as long as the barrier waits for it.
+      patienceMs: on === null ? 0 : (barrier?.lostAfterMs ?? 0),
+      isCutOff: () => awaitsLeader(mesh.status()),
+      // An agent that goes on alone has already waited for the others.
+      cutOffMaxMs: mesh.status().unilateral ? 0 : leaderlessMaxMs(barrier),
+    })
   }
 
   async #run(command: PlannedCommand): Promise<Action | null> {

@@ -145,10 +145,9 @@ export class OwnFaults {
 }
 
 async function dawdle(ms: number, { signal, onWaiting }: FinishedStage): Promise<void> {
-  const signs = setInterval(onWaiting, SIGN_MS)
+  using _signs = setInterval(onWaiting, SIGN_MS)
   // The stage is cancelled if the others go on without this agent.
   await sleep(ms, undefined, { signal }).catch(() => {})
-  clearInterval(signs)
 }
 
 /** Blocks the thread that runs the mesh and all timers. Unlike SIGSTOP, that needs no other process to end it. */

@@ -53,6 +53,26 @@ const SYNCS_MS = 5000
 const STOP_MS = 1000
 
 /**
+ * The reason of the signal that stops a stage. `next` says what becomes of its report:
+ * - `drop`: the barrier doesn't wait for it any more.
+ * - `report`: the leader is about to abort the plan, and waits for it.
+ * - `hand over`: this agent leaves, and another member keeps the report. A ready would make it count as failed, and not as gone.
+ */
+class StageStop extends Error {
+  readonly next: 'drop' | 'report' | 'hand over'
+
+  constructor(message: string, next: StageStop['next']) {
+    super(message)
+    this.next = next
+  }
+}
+
+/** Undefined while the stage isn't stopped. */
+function afterStop(signal: AbortSignal): StageStop['next'] | undefined {
+  return (signal.reason as StageStop | undefined)?.next
+}
+
+/**
  * Runs the stages of one plan on this agent. For each, it publishes the results so far and the final report, arms the next stage, and tells
  * the barrier that it is ready.
  */
@@ -65,12 +85,11 @@ export class OwnStages {
   /** The last progress of the running stage. */
   #progress: StageProgress = NOT_BEGUN
   readonly #reports: ProgressReports
-  #running: { readonly sequence: number; readonly cancel: AbortController; readonly done: Promise<void> } | null = null
+  #running: { readonly sequence: number; readonly done: Promise<void> } | null = null
+  /** Stops the latest stage, with a `StageStop`. */
+  #stop = new AbortController()
   /** When the duration of the running stage ends, by the own clock. Null if it has none, or its load hasn't begun. */
   #loadEndsAt: number | null = null
-  /** True if the leader is about to abort the plan, and waits for the report of the cancelled stage. */
-  #isAborting = false
-  #isLeaving = false
   /** The last final report, which a make-up adds to. */
   #reported: ReportContent | null = null
 
@@ -85,21 +104,16 @@ export class OwnStages {
 
   /** Begins a released stage, and returns at once. `ended` waits for it. */
   run(event: RunStage): void {
-    const cancel = new AbortController()
+    this.#stop = new AbortController()
     this.commands.stageBegins()
     this.#progress = NOT_BEGUN
     this.#loadEndsAt = null
-    this.#running = { sequence: event.sequence, cancel, done: this.#run(event, cancel.signal) }
+    this.#running = { sequence: event.sequence, done: this.#run(event, this.#stop.signal) }
   }
 
-  cancel(reason: string): void {
-    this.#running?.cancel.abort(new Error(reason))
-  }
-
-  /** Cancels the running stage. Unlike after `cancel`, its report still goes to the barrier. */
-  stopForAbort(reason: string): void {
-    this.#isAborting = true
-    this.cancel(reason)
+  /** Stops the running stage. Only the first stop counts. */
+  stop(reason: string, next: StageStop['next']): void {
+    this.#stop.abort(new StageStop(reason, next))
   }
 
   /** Returns the members that may still be working when the plan has ended like this. */
@@ -112,13 +126,12 @@ export class OwnStages {
     await this.#running?.done
   }
 
-  /** Stops the stage, and gives its report to another member. A ready would make this agent count as failed, and not as gone. */
+  /** Stops the stage, and gives its report to another member. */
   async handOver(reason: string): Promise<void> {
     const { mesh, exchange } = this.#options
     if (this.#running === null) return
     const { sequence, done } = this.#running
-    this.#isLeaving = true
-    this.cancel(reason)
+    this.stop(reason, 'hand over')
     await atMost(STOP_MS, done)
 
     const held = exchange.editions.get({ sequence, peer: mesh.peerId })
@@ -150,7 +163,7 @@ export class OwnStages {
 
     if (!signal.aborted) await this.#meetFaults(plan, { sequence, status, payload }, signal)
     if (signal.aborted) {
-      if (this.#isAborting) mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
+      if (afterStop(signal) === 'report') mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
       return
     }
     await beforeReady?.(plan, { sequence, status, payload })
@@ -193,7 +206,7 @@ export class OwnStages {
 
     const staying = members.filter(({ name }) => !makeUp.lost.includes(name))
     if (!signal.aborted) await this.#armAhead(sequence + 1, staying)
-    if (!signal.aborted || this.#isAborting) mesh.ready(plan, sequence, told.result.status, told.payload)
+    if (!signal.aborted || afterStop(signal) === 'report') mesh.ready(plan, sequence, told.result.status, told.payload)
   }
 
   /** Stores the parts of a final report that the journal won't have. */
@@ -248,14 +261,10 @@ export class OwnStages {
 
   /** Waits for the commands of `before`, and then for the start. With a `fault`, the stage is neither armed nor run. */
   async #untilStart(stage: ReleasedStage): Promise<{ start: Start; fault: Error | null; printed: Printed[] }> {
-    const before = new BeforeCommands(stage, this.commands)
-    try {
-      const fault = await before.pass()
-      const start = fault === null ? await waitForStageStart(stage) : stage.event
-      return { start, fault, printed: printedByCommands(before.outcomes) }
-    } finally {
-      before.close()
-    }
+    using before = new BeforeCommands(stage, this.commands)
+    const fault = await before.pass()
+    const start = fault === null ? await waitForStageStart(stage) : stage.event
+    return { start, fault, printed: printedByCommands(before.outcomes) }
   }
 
   /** Returns the file in which this process keeps every sample of a stage. */
@@ -334,7 +343,8 @@ export class OwnStages {
     // A follower's ready takes its report to the leader, but the leader's own report would stay on its host.
     const atOnce = mesh.status().role === 'leader' ? 1 : 0
     // A final report would tell a successor that the work is done.
-    const unfinished = this.#isLeaving && result.code === 'CANCELLED' && { serial: exchange.nextSerial }
+    const unfinished = afterStop(signal) === 'hand over' &&
+      result.code === 'CANCELLED' && { serial: exchange.nextSerial }
     const report = {
       peer: mesh.peerId,
       name: this.#runtime.agent,
@@ -363,7 +373,8 @@ export class OwnStages {
   /** Tells whether other agents may take over this agent's work in a cancelled stage. */
   #mayHaveLostShare(sequence: number): boolean {
     const stage = this.#start.spec.stages[sequence - 1]
-    return stage?.isMadeUp === true && stage.barrier.policy !== 'all_or_nothing' && !this.#isAborting
+    const isAborting = afterStop(this.#stop.signal) === 'report'
+    return stage?.isMadeUp === true && stage.barrier.policy !== 'all_or_nothing' && !isAborting
   }
 
   noteOutage(event: MeshEvent): void {

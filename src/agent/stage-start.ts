@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Output } from '../barrier/mod.ts'
-import { NOT_BEGUN, now } from '../io/mod.ts'
+import { atEnd, NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import type { StageProgress, StageResult } from '../work/types.ts'
@@ -134,6 +134,7 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
     timer = setTimeout(report, PROGRESS_INTERVAL_SECONDS * 1000)
   }
   let timer = setTimeout(report, QUIET_MS)
+  using _reporting = atEnd(() => clearTimeout(timer))
 
   try {
     const armed = await unlessAborted(signal, runtime.arm(event.sequence, event.members, lateByMs))
@@ -142,25 +143,21 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
     return await untilAllArmed(stage)
   } catch {
     return null
-  } finally {
-    clearTimeout(timer)
   }
 }
 
 async function untilAllArmed({ event, mesh, signal }: ReleasedStage): Promise<Start> {
   const told = Promise.withResolvers<Start>()
-  const stopListening = mesh.onEvent((one) => {
-    if (one.type !== 'start_load') return
-    const offsetErrorMs = one.offsetMs === null ? event.offsetErrorMs : one.offsetErrorMs
-    told.resolve({ startAt: one.startAt, offsetMs: one.offsetMs ?? event.offsetMs, offsetErrorMs })
-  })
-  try {
-    signal.throwIfAborted()
-    mesh.loadArmed?.(event.plan, event.sequence)
-    return await unlessAborted(signal, told.promise)
-  } finally {
-    stopListening()
-  }
+  using _listening = atEnd(
+    mesh.onEvent((one) => {
+      if (one.type !== 'start_load') return
+      const offsetErrorMs = one.offsetMs === null ? event.offsetErrorMs : one.offsetErrorMs
+      told.resolve({ startAt: one.startAt, offsetMs: one.offsetMs ?? event.offsetMs, offsetErrorMs })
+    }),
+  )
+  signal.throwIfAborted()
+  mesh.loadArmed?.(event.plan, event.sequence)
+  return await unlessAborted(signal, told.promise)
 }
 
 /** Tells whether a stage has run for any time. One that was cancelled before its start hasn't, and has no results. */

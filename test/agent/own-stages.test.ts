@@ -20,7 +20,7 @@ it.each([
   const runtime = { lease, start, agent: 'a', channelEnd: { channel: { listen: () => {} } } }
   const stages = new OwnStages({ runtime } as unknown as OwnStagesOptions)
 
-  if (end === 'aborted') stages.stopForAbort(end)
+  if (end === 'aborted') stages.stop(end, 'report')
   stages.noteLease({ type: 'cancel_stage', sequence: 1 } as MeshEvent)
   expect(lease.hasLapsed).toBe(hasLapsed)
 })

@@ -23,22 +23,17 @@ export async function notePredecessors(
 }
 
 /**
- * Calls `stop` if another process takes over the result folder `dir` before `ended` resolves. It only reads files while there is no leader,
+ * Calls `stop` if another process takes over the result folder `dir` before `ended` is aborted. It only reads files while there is no leader,
  * because only then can a process be replaced without hearing of it.
  */
 export async function watchFolder(
   mesh: Mesh,
   dir: string,
   owner: Owner,
-  ended: Promise<unknown>,
+  ended: AbortSignal,
   stop: (reason: string) => void,
 ): Promise<void> {
-  let isOver = false
-  void ended.then(() => {
-    isOver = true
-  })
-
-  while (!isOver) {
+  while (!ended.aborted) {
     if (mesh.status().leaderless !== null && (await hasHeir(dir, owner))) {
       return stop(`another process has taken over the result folder of ${owner.agent}`)
     }

@@ -6,6 +6,7 @@ import { asFolder, isRemote, parseUri } from '../../shared/uri.ts'
 import { isKeptBase, KEPT } from '../../work/objects/data-sets.ts'
 import type { StoreOptions } from '../../work/types.ts'
 import { checkAllowed } from '../system/containment.ts'
+import { closing } from '../system/disposables.ts'
 import { Persistence } from './http/persistence.ts'
 import type { HttpStore } from './http/store.ts'
 import { openRemote, type StorageAccess, settingsFor } from './remote.ts'
@@ -102,10 +103,7 @@ async function withBucket<T>(
   use: (store: HttpStore) => Promise<T>,
 ): Promise<T> {
   const persistence = new Persistence({ limitMs: REQUEST_MS, isLimitFixed: true })
-  const remote = await openRemote(await settingsFor([uri], access, options), { persistence, timeoutMs: REQUEST_MS })
-  try {
-    return await use(remote.open(asFolder(uri)))
-  } finally {
-    remote.close()
-  }
+  const settings = await settingsFor([uri], access, options)
+  using remote = closing(await openRemote(settings, { persistence, timeoutMs: REQUEST_MS }))
+  return await use(remote.open(asFolder(uri)))
 }

@@ -1,7 +1,7 @@
 /** Whether a folder's file system can do the direct I/O that a plan wants. */
 
 import { randomUUID } from 'node:crypto'
-import { closeSync, constants, existsSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
+import { constants, existsSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
 import path from 'node:path'
 import { codeOf, IoError, orElse } from '../../shared/io-errors.ts'
 import { devicePath } from '../../shared/system/paths.ts'
@@ -10,6 +10,7 @@ import { PAGE_BYTES } from '../../work/limits.ts'
 import type { Containment, ValidationWork } from '../../work/types.ts'
 import { isAllowed, resolveUri } from '../system/containment.ts'
 import { guessUnit, pageAligned, SECTOR_MIN } from '../system/direct-io.ts'
+import { atEnd, closing, closingFile } from '../system/disposables.ts'
 import { fsPath } from '../system/names.ts'
 import { native } from '../system/native.ts'
 import { entriesOf } from './entries.ts'
@@ -38,23 +39,16 @@ function unitIn({ uri, writes }: Target, sizes: readonly number[], containment: 
   const { O_RDWR, O_CREAT, O_EXCL } = constants
   let folder = parseUri(uri).path
   while (folder !== '/' && !existsSync(folder)) folder = path.dirname(folder)
-  const folders = new Folders(containment, 1)
-  try {
-    const held = orElse(() => folders.hold(asFolder(folder), false), null)
-    const file = held && firstFile(held)
-    if (held !== null && file !== null) return directUnit(held.prefix + file, sizes)
-    if (!writes || devicePath(resolveUri(uri)) !== null) return null
-    const unnamed = orElse(() => directUnit(folder, sizes, O_TMPFILE | O_RDWR), undefined)
-    if (unnamed !== undefined || held === null) return unnamed ?? null
-    const probe = `${held.prefix}.paceline-probe-${randomUUID()}`
-    try {
-      return directUnit(probe, sizes, O_CREAT | O_EXCL | O_RDWR)
-    } finally {
-      rmSync(probe, { force: true })
-    }
-  } finally {
-    folders.close()
-  }
+  using folders = closing(new Folders(containment, 1))
+  const held = orElse(() => folders.hold(asFolder(folder), false), null)
+  const file = held && firstFile(held)
+  if (held !== null && file !== null) return directUnit(held.prefix + file, sizes)
+  if (!writes || devicePath(resolveUri(uri)) !== null) return null
+  const unnamed = orElse(() => directUnit(folder, sizes, O_TMPFILE | O_RDWR), undefined)
+  if (unnamed !== undefined || held === null) return unnamed ?? null
+  const probe = `${held.prefix}.paceline-probe-${randomUUID()}`
+  using _probe = atEnd(() => rmSync(probe, { force: true }))
+  return directUnit(probe, sizes, O_CREAT | O_EXCL | O_RDWR)
 }
 
 /**
@@ -114,16 +108,13 @@ function directUnit(file: string, sizes: readonly number[], flags: number = cons
     if (codeOf(error) === 'EINVAL') return 0
     throw error
   }
-  try {
-    const unit = native()?.directUnit(fd) ?? -1
-    if (unit >= 0) return unit
-    if (sizes.every((bytes) => bytes % PAGE_BYTES === 0)) return null
-    return guessUnit(fsPath(file)) === SECTOR_MIN && takesSector(fd, flags !== constants.O_RDONLY)
-      ? SECTOR_MIN
-      : PAGE_BYTES
-  } finally {
-    closeSync(fd)
-  }
+  using _opened = closingFile(fd)
+  const unit = native()?.directUnit(fd) ?? -1
+  if (unit >= 0) return unit
+  if (sizes.every((bytes) => bytes % PAGE_BYTES === 0)) return null
+  return guessUnit(fsPath(file)) === SECTOR_MIN && takesSector(fd, flags !== constants.O_RDONLY)
+    ? SECTOR_MIN
+    : PAGE_BYTES
 }
 
 /** Tries out the smallest sector. `isProbe`: the file is our own, and has nothing to read. */

@@ -1,7 +1,8 @@
 /** What a folder contains. */
 
-import { closeSync, constants, type Dirent, lstatSync, opendirSync, openSync } from 'node:fs'
+import { constants, type Dirent, lstatSync, opendirSync, openSync } from 'node:fs'
 import { isFolderGone } from '../../shared/io-errors.ts'
+import { closingFile } from '../system/disposables.ts'
 import { decodeName, fsPath } from '../system/names.ts'
 import { type Native, native } from '../system/native.ts'
 import { systemError } from '../system/system-error.ts'
@@ -27,24 +28,20 @@ export function entriesOf({ prefix }: { readonly prefix: string }): Iterable<Fol
 }
 
 function* readFolder(library: Native, prefix: string): Iterable<FolderEntry> {
-  const fd = openSync(fsPath(prefix), constants.O_RDONLY | constants.O_DIRECTORY)
+  using opened = closingFile(openSync(fsPath(prefix), constants.O_RDONLY | constants.O_DIRECTORY))
   const buffer = Buffer.alloc(DIRENTS_BYTES)
-  try {
-    for (;;) {
-      const end = library.entries(fd, buffer)
-      if (end < 0) throw systemError(-end, 'scandir', prefix)
-      if (end === 0) return
-      for (let at = 0; at < end; at += buffer.readUInt16LE(at + DIRENT.LENGTH)) {
-        const start = at + DIRENT.NAME
-        const name = decodeName(buffer, start, endOfName(buffer, start))
-        const type = buffer[at + DIRENT.TYPE]
-        if (name === '.' || name === '..') continue
-        const kind = type === DIRENT_UNKNOWN ? kindAt(prefix + name) : DIRENT_KINDS[type as keyof typeof DIRENT_KINDS]
-        yield { name, kind: kind ?? 'other' }
-      }
+  for (;;) {
+    const end = library.entries(opened.fd, buffer)
+    if (end < 0) throw systemError(-end, 'scandir', prefix)
+    if (end === 0) return
+    for (let at = 0; at < end; at += buffer.readUInt16LE(at + DIRENT.LENGTH)) {
+      const start = at + DIRENT.NAME
+      const name = decodeName(buffer, start, endOfName(buffer, start))
+      const type = buffer[at + DIRENT.TYPE]
+      if (name === '.' || name === '..') continue
+      const kind = type === DIRENT_UNKNOWN ? kindAt(prefix + name) : DIRENT_KINDS[type as keyof typeof DIRENT_KINDS]
+      yield { name, kind: kind ?? 'other' }
     }
-  } finally {
-    closeSync(fd)
   }
 }
 
@@ -71,13 +68,9 @@ function kindOf(stats: Pick<Dirent, 'isFile' | 'isDirectory' | 'isSymbolicLink'>
 
 function* readByRuntime(path: string): Iterable<FolderEntry> {
   // Names come as bytes, though the types don't know that.
-  const folder = opendirSync(path, { bufferSize: READ_AHEAD, encoding: 'buffer' as BufferEncoding })
-  try {
-    for (let entry = folder.readSync(); entry !== null; entry = folder.readSync()) {
-      const name = decodeName(Buffer.from(entry.name))
-      yield { name, kind: kindOf(entry) }
-    }
-  } finally {
-    folder.closeSync()
+  using folder = opendirSync(path, { bufferSize: READ_AHEAD, encoding: 'buffer' as BufferEncoding })
+  for (let entry = folder.readSync(); entry !== null; entry = folder.readSync()) {
+    const name = decodeName(Buffer.from(entry.name))
+    yield { name, kind: kindOf(entry) }
   }
 }

@@ -22,6 +22,7 @@ import { resolvePath } from '../../shared/system/paths.ts'
 import { asFolder } from '../../shared/uri.ts'
 import type { Containment } from '../../work/types.ts'
 import { allowedRoot, checkNotBelowDevice, checkOutsideDev, refusal } from '../system/containment.ts'
+import { closingFile } from '../system/disposables.ts'
 import { decodeName, fsPath } from '../system/names.ts'
 import { native } from '../system/native.ts'
 import { systemError } from '../system/system-error.ts'
@@ -222,15 +223,11 @@ function openPlaces(): OpenPlaces | null {
 
 function findOpenPlaces(): OpenPlaces | null {
   try {
-    const fd = openSync('/', FOLDER_FLAGS)
-    try {
-      if (readlinkSync(`/proc/self/fd/${fd}`) === '/') {
-        // Node's permission model may allow reads everywhere, and writes only in the target.
-        const areUsable = process.permission?.has('fs.write', `/proc/self/fd/${fd}/file`) !== false
-        return { of: (open) => readlinkSync(`/proc/self/fd/${open}`, 'buffer'), areUsable }
-      }
-    } finally {
-      closeSync(fd)
+    using root = closingFile(openSync('/', FOLDER_FLAGS))
+    if (readlinkSync(`/proc/self/fd/${root.fd}`) === '/') {
+      // Node's permission model may allow reads everywhere, and writes only in the target.
+      const areUsable = process.permission?.has('fs.write', `/proc/self/fd/${root.fd}/file`) !== false
+      return { of: (open) => readlinkSync(`/proc/self/fd/${open}`, 'buffer'), areUsable }
     }
   } catch {
     // Deno may not look there, but the C module may.

@@ -1,6 +1,6 @@
 /** Checks that file systems have room for what a plan will write, beside the reserve that it must leave. */
 
-import { closeSync, existsSync, openSync, type StatsFs, statfsSync, statSync } from 'node:fs'
+import { existsSync, openSync, type StatsFs, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { formatCount } from '../../shared/format.ts'
 import { IoError, messageOf, orElse } from '../../shared/io-errors.ts'
@@ -17,6 +17,7 @@ import {
   spaceOf,
   usableIn,
 } from '../../work/safeguards.ts'
+import { closingFile } from '../system/disposables.ts'
 import { native } from '../system/native.ts'
 import { reclaimSpace } from './late-space.ts'
 import { isOnMountedBucket } from './mounted-buckets.ts'
@@ -120,12 +121,8 @@ export function unitOf(counts: StatsFs & { frsize?: number }, folder: string): n
 
 /** For runtimes that don't report `frsize`. 0 without the C module. */
 function blockUnit(folder: string): number {
-  const fd = openSync(folder, 'r')
-  try {
-    return Math.max(0, native()?.blockUnit(fd) ?? 0)
-  } finally {
-    closeSync(fd)
-  }
+  using opened = closingFile(openSync(folder, 'r'))
+  return Math.max(0, native()?.blockUnit(opened.fd) ?? 0)
 }
 
 function nearestExisting(place: string): string {

@@ -1,10 +1,11 @@
 /** Some file systems only report deleted space as free some time later, although a write can have it at once. btrfs takes up to 30 s. */
 
-import { closeSync, openSync, statfsSync } from 'node:fs'
+import { openSync, statfsSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 import { fileSystemKind } from '../../shared/file-systems.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { now } from '../system/clock.ts'
+import { closingFile } from '../system/disposables.ts'
 import { blockWhile } from '../system/lease.ts'
 import { native } from '../system/native.ts'
 import { fileSystemOf } from './mounts.ts'
@@ -28,12 +29,8 @@ export function reclaimSpace(folder: string, isEnough = (): boolean => false): v
 }
 
 function syncFileSystemOf(folder: string): void {
-  const fd = openSync(folder, 'r')
-  try {
-    native()?.syncFileSystem(fd)
-  } finally {
-    closeSync(fd)
-  }
+  using opened = closingFile(openSync(folder, 'r'))
+  native()?.syncFileSystem(opened.fd)
 }
 
 /** Returns a test that is true while the free space may still grow. Other users delete files too, so the wait has a limit. */

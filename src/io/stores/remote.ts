@@ -3,6 +3,7 @@
 import { addAbortListener } from 'node:events'
 import { codeOf, IoError, messageOf, orElse } from '../../shared/io-errors.ts'
 import { type RemoteScheme, SERVICES, type ServiceTraits } from '../../shared/schemes.ts'
+import { unlessAborted } from '../../shared/system/at-most.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { SILENCE_MS } from '../../work/progress.ts'
 import { type AgentCause, causeOf } from '../../work/results/causes.ts'
@@ -10,6 +11,7 @@ import { hasProfiles, remoteSchemeOf, schemesOf } from '../../work/services.ts'
 import { credentialsIn } from '../../work/store-options.ts'
 import type { Containment, StoreOptions } from '../../work/types.ts'
 import { within } from '../system/clock.ts'
+import { closing } from '../system/disposables.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
 import { type Keeper, keeperForRenewal, keeperForStart } from './http/kept-credentials.ts'
@@ -214,7 +216,7 @@ export interface RemoteOptions extends Partial<Watch> {
   /** Default: `renewAccess` on this thread. */
   readonly renew?: (identity: Identity) => Promise<Access>
   /** Cancels all requests. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /**
@@ -357,18 +359,16 @@ export class RemoteProbe {
   async #visit(folder: string, action: (store: HttpStore) => Promise<void>, signal = this.#signal): Promise<void> {
     const key = JSON.stringify([remoteSchemeOf(folder), credentialsIn(this.#options, folder)])
     const reading = (): Promise<RemoteSettings> => settingsFor([folder], this.#access, this.#options)
-    const settings = this.#settings.get(key) ?? (await within(Number.POSITIVE_INFINITY, reading(), this.#signal))
+    const settings = this.#settings.get(key) ?? (await unlessAborted(this.#signal, reading()))
     this.#settings.set(key, settings)
     for (const one of settings) {
       const persistence = new Persistence({ limitMs: PROBE_MS, isLimitFixed: true })
-      const remote = await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal })
+      using remote = closing(await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal }))
       try {
         await action(remote.open(folder))
       } catch (error) {
         if (one.choice.profile === null || !(error instanceof IoError)) throw error
         throw new IoError(error.code, `With profile "${one.choice.profile}": ${messageOf(error)}`, { cause: error })
-      } finally {
-        remote.close()
       }
     }
   }

@@ -196,13 +196,9 @@ function nullIfGone(error: unknown): null {
 const contentOf = (text: string, holder: string): string => (holder === '' ? text : `${text}\n${holder}\n`)
 
 async function linesOf(path: string): Promise<string[]> {
-  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(TEXT_BYTES_MAX), 0, TEXT_BYTES_MAX, 0)
-    return buffer.toString('utf8', 0, bytesRead).split('\n')
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(TEXT_BYTES_MAX), 0, TEXT_BYTES_MAX, 0)
+  return buffer.toString('utf8', 0, bytesRead).split('\n')
 }
 
 /** The second line of an object is its stamp: the times of objects only count seconds. The third is its holder. */

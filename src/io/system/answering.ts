@@ -10,6 +10,7 @@ import { localPath } from '../../shared/schemes.ts'
 import { diskCountersOf } from '../../shared/system/disk-counters.ts'
 import { SILENCE_MS, Stillness } from '../../work/progress.ts'
 import { sleep } from './clock.ts'
+import { Scope } from './disposables.ts'
 
 const LOOK_MS = 200
 /** A look that can be left out waits this long for an answer, ms. */
@@ -36,14 +37,9 @@ export async function untilAnswering(
     const place = localPath(uri)
     if (place === null) continue
     const question = open.getOrInsertComputed(place, () => ask(place).finally(() => open.delete(place)))
-    const answered = new AbortController()
-    const waiting = signal === undefined ? answered.signal : AbortSignal.any([answered.signal, signal])
-    try {
-      const answer = hasDisk ? question.then(() => untilDiskMoves(place, seenDisks, waiting)) : question
-      await Promise.race([answer, giveUp(uri, ms, waiting)])
-    } finally {
-      answered.abort()
-    }
+    using waiting = new Scope(signal)
+    const answer = hasDisk ? question.then(() => untilDiskMoves(place, seenDisks, waiting.signal)) : question
+    await Promise.race([answer, giveUp(uri, ms, waiting.signal)])
   }
 }
 
@@ -75,8 +71,8 @@ export interface Watched {
  */
 export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const { what, uris, ms = SILENCE_MS, stillMs, progress, signal } = watched
-  const ended = new AbortController()
-  const stop = AbortSignal.any([signal, ended.signal])
+  using working = new Scope(signal)
+  const stop = working.signal
   const untilHanging = async (): Promise<never> => {
     for (;;) {
       const before = progress?.()
@@ -90,11 +86,7 @@ export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSig
   const hang = Promise.race(limits).catch((error) => {
     throw stop.aborted ? error : new IoError('LANE_LOST', `${what} hangs. ${error.message}`)
   })
-  try {
-    return await Promise.race([hang, act(stop)])
-  } finally {
-    ended.abort()
-  }
+  return await Promise.race([hang, act(stop)])
 }
 
 /** Waits for work on `place`. Throws IoError NOT_REACHABLE once `progress` has stayed the same for `ms`. */
@@ -105,9 +97,8 @@ export async function whileMoving<T>(
   work: Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
-  const ended = new AbortController()
-  const stop = AbortSignal.any([ended.signal, signal ?? ended.signal])
-  return await Promise.race([work, giveUp(place, ms, stop, progress)]).finally(() => ended.abort())
+  using waiting = new Scope(signal)
+  return await Promise.race([work, giveUp(place, ms, waiting.signal, progress)])
 }
 
 /** Network file systems and FUSE pass statfs on to the server, whereas they answer stat from their cache. */

@@ -20,20 +20,14 @@ export async function beginAt(at: number, signal: AbortSignal): Promise<number> 
   signal.throwIfAborted()
   const left = at - now() - COARSE_MARGIN_MS
   if (left > 0) await sleep(left, signal)
-  const began = beginUrgently(at)
+
+  native()?.urgency(2)
+  for (let rest = at - now(); rest > 0; rest = at - now()) Atomics.wait(never, 0, 0, rest)
+  const began = Math.max(at, now())
+  native()?.urgency(0)
+
   Atomics.wait(never, 0, 0, OTHERS_BEGIN_MS)
   return began
-}
-
-/** Blocks this thread until `at`. */
-function beginUrgently(at: number): number {
-  native()?.urgency(2)
-  try {
-    for (let left = at - now(); left > 0; left = at - now()) Atomics.wait(never, 0, 0, left)
-    return Math.max(at, now())
-  } finally {
-    native()?.urgency(0)
-  }
 }
 
 /** Waits until the stage's agreed start, reports it to `onStarted`, and returns the actual start time. Rejects if the signal is aborted. */

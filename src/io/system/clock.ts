@@ -1,6 +1,7 @@
 /** The time of the engine, and its waits. */
 
 import { IoError } from '../../shared/io-errors.ts'
+import { Scope } from './disposables.ts'
 
 /** A timer with a longer time fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -34,9 +35,9 @@ async function pause(ms: number, signal?: AbortSignal): Promise<void> {
  * stopped, and may hang in the kernel for longer.
  */
 export async function within<T>(ms: number, work: Promise<T>, signal?: AbortSignal): Promise<T> {
-  const done = new AbortController()
-  const late = sleep(ms, AbortSignal.any([done.signal, signal ?? done.signal])).then(() => {
+  using waiting = new Scope(signal)
+  const late = sleep(ms, waiting.signal).then(() => {
     throw new IoError('TIMED_OUT', `The storage did not answer within ${ms / 1000} s`)
   })
-  return await Promise.race([work, late]).finally(() => done.abort())
+  return await Promise.race([work, late])
 }

@@ -57,7 +57,7 @@ export class Client {
   }
 
   get reader(): Reader {
-    return { open: (folder) => this.#open(folder), beat() {}, blockUntilLeased() {}, count() {}, close() {} }
+    return { open: (folder) => this.#open(folder), beat() {}, blockUntilLeased() {}, count() {}, [Symbol.dispose]() {} }
   }
 
   #open(folder: string) {

@@ -30,6 +30,6 @@ export async function listFiles(
   const answers = await survey(
     { queries: [query], later: others, spareBytes: later.spareBytes, seed: 1 },
     reader,
-  ).finally(reader.close)
+  ).finally(reader[Symbol.dispose])
   return { names: [...answers.values()].flatMap(({ listing }) => namesIn(listing)), seen: counters[COUNTER.NAMES] ?? 0 }
 }

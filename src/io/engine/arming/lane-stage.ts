@@ -30,6 +30,7 @@ import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../system/containment.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
+import { Scope } from '../../system/disposables.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { addressBytesMax, openFilesMax } from '../../system/open-files.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
@@ -226,12 +227,8 @@ export class LaneStage {
       withCauses(space?.describeIn(result, launched) ?? result, this.warnings)
 
     if (space !== null) await space.admit(options.signal)
-    const ended = new AbortController()
-    space?.follow(launched, Math.max(options.startAt, now()), ended.signal)
-    try {
-      return warned(await new LaneWatch(launched, this.#devices, rules).run(withAmendedEditions(options, warned)))
-    } finally {
-      ended.abort()
-    }
+    using running = new Scope()
+    space?.follow(launched, Math.max(options.startAt, now()), running.signal)
+    return warned(await new LaneWatch(launched, this.#devices, rules).run(withAmendedEditions(options, warned)))
   }
 }

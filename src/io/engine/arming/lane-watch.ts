@@ -1,6 +1,8 @@
 /** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
 
+import { addAbortListener } from 'node:events'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../../shared/io-errors.ts'
+import { atMost } from '../../../shared/system/at-most.ts'
 import { hasJobs, isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../../work/lanes/lane-plan.ts'
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { OPS } from '../../../work/operations.ts'
@@ -13,9 +15,10 @@ import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../.
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
 import { hasLargeTransfers } from '../../lanes/huge-pages.ts'
 import type { Launched } from '../../lanes/launched.ts'
-import { now, sleep, within } from '../../system/clock.ts'
+import { now, sleep } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
+import { Scope } from '../../system/disposables.ts'
 import type { CacheEvidenceWatch } from '../meters/cache-evidence.ts'
 import type { Device } from '../meters/devices.ts'
 import {
@@ -127,8 +130,6 @@ export class LaneWatch {
     launched.onNews = (thread, facts) => this.#facts.hear(thread, facts, now())
     const { devices, connections } = this.#target
     let [traffic, room] = [measureTraffic(devices, { connections }), measureRoom()]
-    const onAbort = (): void => launched.stop()
-    signal.addEventListener('abort', onAbort, { once: true })
     const startAt = Math.max(options.startAt, now())
     launched.start(startAt)
     meter.start(startAt, options)
@@ -167,7 +168,6 @@ export class LaneWatch {
     draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
 
     await this.#finish(startAt, options)
-    signal.removeEventListener('abort', onAbort)
     this.#tellStart(options, true)
     const measured = meter.finish(() => ({ ...evidence(room()), ...this.#result(startAt, this.#boards, 0) }))
     const result = this.#withFailure(measured, signal)
@@ -244,13 +244,16 @@ export class LaneWatch {
 
   /** Resolves when all lanes have ended or were abandoned. */
   async #finish(startAt: number, options: RunOptions): Promise<void> {
-    const ended = this.#launched.done.map((done, i) => this.#collect(done, i))
-    const all = Promise.all(ended).then(() => 'ended' as const)
-    const patience = new AbortController()
-    const late = this.#tooLate(startAt, options, patience.signal).catch(() => 'ended' as const)
-    const outcome = await Promise.race([all, late])
-    patience.abort()
-    if (outcome === 'late') await this.#giveUp(all)
+    const ended = Promise.all(this.#launched.done.map((done, thread) => this.#collect(done, thread)))
+    using _stopping = addAbortListener(options.signal, () => this.#launched.stop())
+    using patience = new Scope()
+    const late = this.#untilTooLate(startAt, options, patience.signal).then(
+      () => true,
+      () => false,
+    )
+    const isLate = await Promise.race([ended.then(() => false), late])
+    patience.end()
+    if (isLate) await this.#giveUp(ended)
   }
 
   /** Waits for a thread to end, and keeps its final facts. If the thread is lost, it stops all lanes. */
@@ -267,18 +270,13 @@ export class LaneWatch {
   }
 
   /** Resolves some time after a cancellation, or when lanes stand still. */
-  async #tooLate(
+  async #untilTooLate(
     startAt: number,
     { signal, hasFaults = () => false }: RunOptions,
     patience: AbortSignal,
-  ): Promise<'late'> {
-    const aborted = new Promise<number>((resolve) => {
-      const grace = (): void => resolve(now() + ABORT_GRACE_MS)
-      if (signal.aborted) grace()
-      else signal.addEventListener('abort', grace, { once: true })
-      patience.addEventListener('abort', () => signal.removeEventListener('abort', grace), { once: true })
-    })
-    const candidates = [aborted.then((at) => sleep(at - now(), patience))]
+  ): Promise<void> {
+    const cancelled = sleep(Number.POSITIVE_INFINITY, AbortSignal.any([signal, patience])).catch(() => {})
+    const candidates = [cancelled.then(() => sleep(ABORT_GRACE_MS, patience))]
     const launched = this.#launched
     const { work, usesQueues, remote } = launched.job
     const { warmupMs, durationMs, takesLastLook } = this.#load
@@ -294,7 +292,6 @@ export class LaneWatch {
     if (durationMs === null && remote !== null) afterwards(() => this.#stopIfSilent(hasFaults, patience))
 
     await Promise.race(candidates)
-    return 'late'
   }
 
   /**
@@ -330,7 +327,7 @@ export class LaneWatch {
       this.#failure ??= lost
     }
     Atomics.store(control, CONTROL.STOP, GIVE_UP)
-    if ((await within(GIVE_UP_MS, all).catch(() => null)) !== null) return
+    if ((await atMost(GIVE_UP_MS, all)) !== 'late') return
     this.#failure ??= lost
     for (const thread of threads) thread.abandon()
   }

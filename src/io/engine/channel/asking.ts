@@ -46,7 +46,7 @@ class Conversation<Question, Answer> {
 export class Asking<Question, Answer extends object> {
   readonly #options: Required<AskingOptions<Question, Answer>>
   readonly #lines = new Map<string, Conversation<Question, Answer>>()
-  readonly #stopListening: () => void
+  readonly #listening: Disposable
   #lastId: number
   #isClosed = false
 
@@ -61,7 +61,7 @@ export class Asking<Question, Answer extends object> {
       ...options,
     }
     this.#lastId = this.#options.writerNumber * IDS_PER_WRITER
-    this.#stopListening = options.channel.listen(options.topic, (note, from) => this.#hear(note, from))
+    this.#listening = options.channel.listen(options.topic, (note, from) => this.#hear(note, from))
   }
 
   /** Tells whether an agent has missed too many pings. That lasts until the agent says something. */
@@ -123,7 +123,7 @@ export class Asking<Question, Answer extends object> {
   /** Stops answering. All open and later questions end as `over`. */
   close(): void {
     this.#isClosed = true
-    this.#stopListening()
+    this.#listening[Symbol.dispose]()
     for (const [agent, { waiting }] of this.#lines) for (const id of waiting.keys()) this.#end(agent, id, 'over')
   }
 

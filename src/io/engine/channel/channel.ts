@@ -6,6 +6,7 @@
 
 import { type Post, States, type Topic } from '../../../work/channel/topic.ts'
 import type { StageResult } from '../../../work/types.ts'
+import { atEnd } from '../../system/disposables.ts'
 
 /** How a channel reaches the world outside the engine. */
 export interface ChannelLink {
@@ -65,13 +66,13 @@ export class Channel {
   }
 
   /**
-   * Passes on the messages that arrive from now on, until the returned function is called. Others may start first, so listen when the
+   * Passes on the messages that arrive from now on, until the result is disposed. Others may start first, so listen when the
    * stage is armed. `sender` is empty for a state that a barrier has delivered.
    */
-  listen<Message>(topic: Topic<Message>, hear: (message: Message, sender: string) => void): () => void {
+  listen<Message>(topic: Topic<Message>, hear: (message: Message, sender: string) => void): Disposable {
     const listener = { topic, hear }
     this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
+    return atEnd(() => this.#listeners.delete(listener))
   }
 
   /** The newest states that this agent has sent or heard. Empty for a topic of events. */

@@ -1,6 +1,6 @@
 /** Results that a custom command reports: JSON lines in the file named by PACELINE_RESULTS in its environment. */
 
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
@@ -35,19 +35,15 @@ const line = z
  * has written to that file. An invalid file fails the result. If the temp folder isn't writable, the command runs without the variable.
  */
 export async function withReported(run: (env: Record<string, string>) => Promise<StageResult>): Promise<StageResult> {
-  const folder = orElse(() => mkdtempSync(path.join(tmpdir(), 'paceline-results-')), null)
+  using folder = orElse(() => mkdtempDisposableSync(path.join(tmpdir(), 'paceline-results-')), null)
   // Most commands report nothing, so they also run if the temp folder can't be written to.
   if (folder === null) return await run({})
-  const file = path.join(folder, 'results.jsonl')
+  const file = path.join(folder.path, 'results.jsonl')
+  const result = await run({ PACELINE_RESULTS: file })
   try {
-    const result = await run({ PACELINE_RESULTS: file })
-    try {
-      return { ...result, stats: readStats(file) }
-    } catch (error) {
-      return failResult(result, error)
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
+    return { ...result, stats: readStats(file) }
+  } catch (error) {
+    return failResult(result, error)
   }
 }
 

@@ -1,6 +1,7 @@
 /** Runs a command of a plan: without a shell, in a fixed environment, and in a process group that ends with the stage. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { addAbortListener } from 'node:events'
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import { commandWithUserUmask } from '../../../shared/system/user-umask.ts'
 import { COMMAND_KILL_MS, OUTPUT_BYTES_MAX } from '../../../work/limits.ts'
@@ -10,6 +11,7 @@ import type { Containment, CustomWork, RunOptions, StageContext, StageResult } f
 import { resultSince, runStage } from '../../system/begin.ts'
 import { sleep } from '../../system/clock.ts'
 import { checkExecAllowed } from '../../system/containment.ts'
+import { Scope } from '../../system/disposables.ts'
 import { commandEnvironment } from '../../system/environment.ts'
 import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../../system/processes.ts'
 import { withReported } from './reported.ts'
@@ -79,18 +81,19 @@ async function runProcess(
       tail = Buffer.concat([tail, chunk]).subarray(-TAIL_BYTES)
     })
   }
-  const [late, ended] = [new AbortController(), new AbortController()]
+  using running = new Scope()
+  const late = new AbortController()
   if (timeoutMs !== null)
-    sleep(timeoutMs, ended.signal).then(
+    sleep(timeoutMs, running.signal).then(
       () => late.abort(),
       () => {},
     )
   const stop = AbortSignal.any([signal, late.signal])
-  stop.addEventListener('abort', () => endCommand(child, mark), { signal: ended.signal })
+  using _ending = addAbortListener(stop, () => endCommand(child, mark))
   const { exitCode, fault } = await exitOf(child)
   // This process may end before it has ended the whole group.
   endGuard(!stop.aborted)
-  ended.abort()
+
   const result = { ...resultSince(startedAt), output: tail.toString('utf8') }
   const program = programOf(command)
   if (late.signal.aborted)

@@ -40,24 +40,20 @@ export async function countPuts(
   const { runTag, agentTag } = putNames(all.context, all.context.agent)
   const puts = new OwnPuts(all)
   const call = new RollCall(puts)
-  const reader = await openReader(access)
-  try {
-    for (const { folder, profile, start, shards } of placesOf(makers, agentTag)) {
-      const enters = (dir: string): boolean => isPutFolder(dir, { runTag, shards })
-      for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start, enters })) {
-        for (const name of names) call.note(name)
-      }
+  using reader = await openReader(access)
+  for (const { folder, profile, start, shards } of placesOf(makers, agentTag)) {
+    const enters = (dir: string): boolean => isPutFolder(dir, { runTag, shards })
+    for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start, enters })) {
+      for (const name of names) call.note(name)
     }
-
-    const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
-    const options = { concurrency: QUESTIONS_AT_ONCE, isStopped: () => false, onAnswer: reader.beat }
-    const absent = call.unlisted().map((put) => puts.objectOf(put))
-    await new Inquiry(reader, found, options).askAll(absent, async () => {})
-    for (const script of scripts) found.unlisted += await countMissing(script, reader, options)
-    return { ...found, listed: call.listed }
-  } finally {
-    reader.close()
   }
+
+  const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
+  const options = { concurrency: QUESTIONS_AT_ONCE, isStopped: () => false, onAnswer: reader.beat }
+  const absent = call.unlisted().map((put) => puts.objectOf(put))
+  await new Inquiry(reader, found, options).askAll(absent, async () => {})
+  for (const script of scripts) found.unlisted += await countMissing(script, reader, options)
+  return { ...found, listed: call.listed }
 }
 
 /** Returns how many of a script's successful puts neither a listing has, nor a request for their names finds. */

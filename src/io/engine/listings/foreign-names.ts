@@ -18,15 +18,11 @@ export async function hasForeignObject(
   access: ListAccess,
 ): Promise<boolean> {
   const owned = new Ownership(claims, owners)
-  const reader = await openReader(access)
-  try {
-    for await (const { names } of pagesIn(folder, reader)) {
-      if (names.some((path) => owned.isForeignIn(folder, path, aliases))) return true
-    }
-    return false
-  } finally {
-    reader.close()
+  using reader = await openReader(access)
+  for await (const { names } of pagesIn(folder, reader)) {
+    if (names.some((path) => owned.isForeignIn(folder, path, aliases))) return true
   }
+  return false
 }
 
 /** Returns the base URIs under which a listing has objects that the plan doesn't own, or foreign folders that a rename would take. */
@@ -59,11 +55,7 @@ export async function hasForeignMatch(
   owners: Owners,
   access: ListAccess,
 ): Promise<boolean> {
-  const reader = await openReader(access)
-  try {
-    const answers = await survey({ queries: [query], later: [], spareBytes: 0, seed: 0 }, reader)
-    return answers.values().some((objects) => foreignBases(objects, claims, owners).length > 0)
-  } finally {
-    reader.close()
-  }
+  using reader = await openReader(access)
+  const answers = await survey({ queries: [query], later: [], spareBytes: 0, seed: 0 }, reader)
+  return answers.values().some((objects) => foreignBases(objects, claims, owners).length > 0)
 }

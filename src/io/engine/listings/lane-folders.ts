@@ -41,7 +41,7 @@ export function laneFoldersOf(work: ExecuteWork, context: StageContext, sources:
 
 /** Creates the lanes' folders, and blocks the thread meanwhile. It stops at the first error, without throwing. */
 export async function makeLaneFolders(folders: readonly LaneFolder[], access: ListAccess): Promise<void> {
-  const reader = await openReader(access)
+  using reader = await openReader(access)
   try {
     for (const { base, dir } of folders) {
       const store = reader.open(base) as FileStore
@@ -51,7 +51,5 @@ export async function makeLaneFolders(folders: readonly LaneFolder[], access: Li
     }
   } catch {
     // A lane that misses its folder creates it. If that fails too, it is an error of the load, to which the plan's limits apply.
-  } finally {
-    reader.close()
   }
 }

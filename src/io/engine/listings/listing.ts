@@ -35,7 +35,7 @@ export interface ListAccess {
   readonly lease?: SharedLease | undefined
 }
 
-export interface Reader {
+export interface Reader extends Disposable {
   /** `profile`: see `Remote.open`. */
   open(folder: string, profile?: string | null): Store
   /** Shows that the work goes on. */
@@ -43,7 +43,6 @@ export interface Reader {
   /** Call it before a call on a file. Listings and requests wait by themselves. */
   blockUntilLeased(): void
   count(names: number): void
-  close(): void
 }
 
 /**
@@ -52,7 +51,7 @@ export interface Reader {
  */
 export async function openReader(
   { containment, remote, limits, counters, lease }: ListAccess,
-  signal: AbortSignal = new AbortController().signal,
+  signal?: AbortSignal,
 ): Promise<Reader> {
   const add = (counter: number, amount: number): void => {
     counters[counter] = (counters[counter] as number) + amount
@@ -72,7 +71,7 @@ export async function openReader(
     beat,
     blockUntilLeased,
     count: (names) => add(COUNTER.NAMES, names),
-    close() {
+    [Symbol.dispose]() {
       clearInterval(timer)
       stores[Symbol.dispose]()
     },

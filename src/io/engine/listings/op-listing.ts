@@ -182,12 +182,8 @@ export function deletesIn(job: Pick<ListJob, 'toList'>): WorkloadOp[] {
 
 /** Opens a reader, lists what a workload's ops need, and returns this agent's share for each op: see `listWith`. It blocks the thread. */
 export async function listAll(task: ListTask): Promise<Listed> {
-  const reader = await openReader(task.access)
-  try {
-    return await listWith(reader, task)
-  } finally {
-    reader.close()
-  }
+  using reader = await openReader(task.access)
+  return await listWith(reader, task)
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Tells the files that Paceline has written, in any run, from all others. It blocks the thread. */
 
-import { closeSync, constants, openSync, readSync } from 'node:fs'
+import { constants, openSync, readSync } from 'node:fs'
 import path from 'node:path'
 import { describeOpError, IoError } from '../../../shared/io-errors.ts'
 import { parseUri } from '../../../shared/uri.ts'
@@ -9,6 +9,7 @@ import type { DataSpec } from '../../../work/types.ts'
 import { ContentPools, contentKey } from '../../contents/content.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
+import { closingFile } from '../../system/disposables.ts'
 import { fsPath, showName } from '../../system/names.ts'
 import { COUNTER, type ListAccess } from './listing.ts'
 
@@ -52,13 +53,10 @@ export function checkOwnFile(file: string, data: DataSpec): void {
 
 function firstPageOf(file: string): Buffer {
   const page = Buffer.alloc(PAGE_BYTES)
-  let fd: number | undefined
   try {
-    fd = openSync(fsPath(file), constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
-    return page.subarray(0, readSync(fd, page, 0, PAGE_BYTES, 0))
+    using opened = closingFile(openSync(fsPath(file), constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK))
+    return page.subarray(0, readSync(opened.fd, page, 0, PAGE_BYTES, 0))
   } catch (error) {
     throw new IoError('NOT_REACHABLE', describeOpError('read', file, error), { cause: error })
-  } finally {
-    if (fd !== undefined) closeSync(fd)
   }
 }

@@ -45,12 +45,8 @@ export async function readBack(
   access: ListAccess,
   signal?: AbortSignal,
 ): Promise<ReadBack[]> {
-  const reader = await openReader(access, signal)
-  try {
-    return await confirm(questions, reader, signal)
-  } finally {
-    reader.close()
-  }
+  using reader = await openReader(access, signal)
+  return await confirm(questions, reader, signal)
 }
 
 /** Reads back a few of the puts that deletes have left. Only a listing can name those, so it takes them from its first pages. */
@@ -65,22 +61,18 @@ export async function readBackListed(all: Acknowledged, access: ListAccess): Pro
     profile,
   } = puts.objectOf({ lane, number: lane.end - 1 })
   const start = path.slice(0, path.indexOf(puts.agentTag) + puts.agentTag.length)
-  const reader = await openReader(access)
-  try {
-    const objects: WrittenObject[] = []
-    let pages = 0
-    for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start })) {
-      const own = names.flatMap((name) => puts.find(name) ?? []).slice(0, SAMPLED - objects.length)
-      objects.push(...own.map((put) => puts.objectOf(put)))
-      if (objects.length === SAMPLED || ++pages === PAGES_MAX) break
-    }
-    return await confirm(
-      objects.map((object) => ({ object, reads: 'sample' })),
-      reader,
-    )
-  } finally {
-    reader.close()
+  using reader = await openReader(access)
+  const objects: WrittenObject[] = []
+  let pages = 0
+  for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start })) {
+    const own = names.flatMap((name) => puts.find(name) ?? []).slice(0, SAMPLED - objects.length)
+    objects.push(...own.map((put) => puts.objectOf(put)))
+    if (objects.length === SAMPLED || ++pages === PAGES_MAX) break
   }
+  return await confirm(
+    objects.map((object) => ({ object, reads: 'sample' })),
+    reader,
+  )
 }
 
 async function confirm(questions: readonly Question[], reader: Reader, signal?: AbortSignal): Promise<ReadBack[]> {

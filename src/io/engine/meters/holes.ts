@@ -55,12 +55,8 @@ async function blocksOf(
   offsets: readonly number[],
   test: (handle: FileHandle, offset: number) => Promise<boolean>,
 ): Promise<number[]> {
-  const handle = await open(file, constants.O_RDONLY | flags)
-  try {
-    const passed: number[] = []
-    for (const offset of offsets) if (await test(handle, offset)) passed.push(offset)
-    return passed
-  } finally {
-    await handle.close()
-  }
+  await using handle = await open(file, constants.O_RDONLY | flags)
+  const passed: number[] = []
+  for (const offset of offsets) if (await test(handle, offset)) passed.push(offset)
+  return passed
 }

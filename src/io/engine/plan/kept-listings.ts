@@ -117,10 +117,11 @@ export class KeptListings {
       const count = access.counters[COUNTER.NAMES] as number
       if (count > 0) onListed?.(count)
     }
-    const timer = setInterval(tell, TELL_MS)
+    using _telling = setInterval(tell, TELL_MS)
     const task = { job, access, survey, known }
-    const answer = missing.length > 0 ? inOwnThread(watched, 'list', task) : inThread(pool, watched, 'list', task)
-    const listed = await answer.finally(() => clearInterval(timer))
+    const listed = await (missing.length > 0
+      ? inOwnThread(watched, 'list', task)
+      : inThread(pool, watched, 'list', task))
     tell()
 
     for (const wanted of work.onlyOwnFiles === true ? performed : []) {

@@ -22,15 +22,11 @@ export async function withEditions(
   const { onEdition, draft, startAt, signal } = options
   if (onEdition === undefined || draft !== undefined) return await run(options)
 
-  const editor = new Editor(Math.max(startAt, now()), (edition) => {
+  using editor = new Editor(Math.max(startAt, now()), (edition) => {
     // Cancelled operations say nothing about the storage, and the final result follows within a second.
     if (!signal.aborted) onEdition(edition)
   })
-  try {
-    return await run({ ...options, draft: editor })
-  } finally {
-    editor.close()
-  }
+  return await run({ ...options, draft: editor })
 }
 
 /**
@@ -99,7 +95,7 @@ class Editor implements Draft {
     if (!this.#isClosed) this.#urgent ??= setTimeout(publish, Math.max(0, this.#urgedAt + URGENT_GAP_MS - now()))
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#isClosed = true
     clearTimeout(this.#regular)
     clearTimeout(this.#urgent)

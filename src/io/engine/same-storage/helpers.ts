@@ -11,6 +11,7 @@ import type { MakeUpCrew, PrepareWork } from '../../../work/types.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles } from '../../stores/small-files.ts'
 import { within } from '../../system/clock.ts'
+import { closing } from '../../system/disposables.ts'
 
 /** If the storage doesn't answer in this time, the lanes find out why, ms. */
 const LOOK_MS = 10_000
@@ -67,8 +68,8 @@ export async function checkOneStorage(
 ): Promise<void> {
   const findMissing = async (): Promise<Sample | null> => {
     for (const sample of samplesOfHelpers(inventory, work, crew)) {
-      const files = await openSmallFiles(sample.base, access, work.store)
-      if (await files.lacks(sample.path).finally(() => files.close())) return sample
+      using files = closing(await openSmallFiles(sample.base, access, work.store))
+      if (await files.lacks(sample.path)) return sample
     }
     return null
   }

@@ -131,12 +131,8 @@ function thisHost(): HostView {
 }
 
 function hasNoEntry(folder: string): boolean {
-  const entries = opendirSync(folder)
-  try {
-    return entries.readSync() === null
-  } finally {
-    entries.closeSync()
-  }
+  using entries = opendirSync(folder)
+  return entries.readSync() === null
 }
 
 /**

@@ -3,6 +3,7 @@
 import { classOf, codeOf, IoError, isOverload } from '../../../shared/io-errors.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { atEnd } from '../../system/disposables.ts'
 import { judgeHolder, RENEWED_MS } from './holders.ts'
 import { type Folder, isRunLock, LOCK, LOOK_MS, runIn } from './signed-files.ts'
 
@@ -93,42 +94,39 @@ export async function untilFree(folder: Pick<Folder, 'base' | 'files'>, lock: st
   const stamps = new Set<string>()
   let silentMs = 0
   let isTold = false
-  try {
-    for (let lastLookAt = now(); ;) {
-      const lookedAt = now()
-      const file = await answerOf(folder.base, () => folder.files.read(lock), waiting)
-      if (file === null) return { lookedAt, holder: 'nobody' }
-      if (file.text === signature) return { lookedAt, holder: 'this plan' }
+  using _told = atEnd(() => isTold && onWait(null))
+  for (let lastLookAt = now(); ;) {
+    const lookedAt = now()
+    const file = await answerOf(folder.base, () => folder.files.read(lock), waiting)
+    if (file === null) return { lookedAt, holder: 'nobody' }
+    if (file.text === signature) return { lookedAt, holder: 'this plan' }
 
-      silentMs = stamps.has(file.stamp) ? silentMs + Math.min(lookedAt - lastLookAt, GAP_MS_MAX) : 0
-      lastLookAt = lookedAt
-      stamps.add(file.stamp)
+    silentMs = stamps.has(file.stamp) ? silentMs + Math.min(lookedAt - lastLookAt, GAP_MS_MAX) : 0
+    lastLookAt = lookedAt
+    stamps.add(file.stamp)
 
-      const run = runIn(file.text)
-      const isOwnRun = run === runIn(signature)
-      // Only a run with this ID writes that lock. It may be unreadable for this user, or still be empty, but it has no other text.
-      if (isRunLock(lock) && file.text && !isOwnRun) return { lookedAt, holder: 'a killed run' }
+    const run = runIn(file.text)
+    const isOwnRun = run === runIn(signature)
+    // Only a run with this ID writes that lock. It may be unreadable for this user, or still be empty, but it has no other text.
+    if (isRunLock(lock) && file.text && !isOwnRun) return { lookedAt, holder: 'a killed run' }
 
-      const finding = judgeHolder(file.holder, isOwnRun && waiting.continuesRun)
-      if (silentMs >= finding.afterMs) {
-        if (finding.is === 'free') return { lookedAt, holder: 'a killed run' }
-        throw inUse(
-          folder,
-          lock,
-          run,
-          `Its process ${finding.pid} on this host is paused or hangs. Let it finish, end it`,
-        )
-      }
-      // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
-      if (stamps.size > (run === null || isOwnRun ? 2 : 1)) throw inUse(folder, lock, run, 'Wait until it ends')
-
-      const isLate = silentMs >= RENEWED_MS
-      if (isLate) onWait(folder.base)
-      isTold ||= isLate
-      await sleep(isLate ? SLOW_LOOK_MS : LOOK_MS, signal)
+    const finding = judgeHolder(file.holder, isOwnRun && waiting.continuesRun)
+    if (silentMs >= finding.afterMs) {
+      if (finding.is === 'free') return { lookedAt, holder: 'a killed run' }
+      throw inUse(
+        folder,
+        lock,
+        run,
+        `Its process ${finding.pid} on this host is paused or hangs. Let it finish, end it`,
+      )
     }
-  } finally {
-    if (isTold) onWait(null)
+    // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
+    if (stamps.size > (run === null || isOwnRun ? 2 : 1)) throw inUse(folder, lock, run, 'Wait until it ends')
+
+    const isLate = silentMs >= RENEWED_MS
+    if (isLate) onWait(folder.base)
+    isTold ||= isLate
+    await sleep(isLate ? SLOW_LOOK_MS : LOOK_MS, signal)
   }
 }
 

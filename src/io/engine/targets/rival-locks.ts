@@ -8,6 +8,7 @@ import { kindOf } from '../../../shared/schemes.ts'
 import type { StoreOptions } from '../../../work/types.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles } from '../../stores/small-files.ts'
+import { closing } from '../../system/disposables.ts'
 import { answerOf, isFinalAnswer, settleAll, untilFree, type Waiting } from './other-runs.ts'
 
 /** On file systems it is one, so that a mount that hangs holds only one of the runtime's threads for files. */
@@ -29,15 +30,12 @@ export async function untilRivalsEnd(rivals: RivalLocks, access: StorageAccess, 
   const open = () => openSmallFiles(base, { ...access, containment }, store)
   const files = await answerOf(base, open, waiting).catch(nullIfFinal)
   if (files === null) return
+  using _open = closing(files)
 
   const step = kindOf(base) === 'files' ? 1 : LOOKS_AT_ONCE
-  try {
-    for (let at = 0; at < paths.length; at += step) {
-      const looks = paths.slice(at, at + step).map((path) => untilFree({ base, files }, path, waiting))
-      await settleAll(looks.map((look) => look.catch(nullIfFinal)))
-    }
-  } finally {
-    files.close()
+  for (let at = 0; at < paths.length; at += step) {
+    const looks = paths.slice(at, at + step).map((path) => untilFree({ base, files }, path, waiting))
+    await settleAll(looks.map((look) => look.catch(nullIfFinal)))
   }
 }
 

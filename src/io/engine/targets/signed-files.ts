@@ -11,6 +11,7 @@ import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../../stores/small-files.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
+import { closing } from '../../system/disposables.ts'
 import { describeHolder, RELEASED } from './holders.ts'
 
 export const LOCK = '.paceline-in-use'
@@ -104,12 +105,8 @@ export class SignedFiles {
     const path = localPath(base)
     if (path === null) return
 
-    const folders = new Folders(this.access.containment, 1)
-    try {
-      folders.hold(asFolder(path), true)
-    } finally {
-      folders.close()
-    }
+    using folders = closing(new Folders(this.access.containment, 1))
+    folders.hold(asFolder(path), true)
   }
 
   /** Whether this plan or one of its earlier attempts has written this text. */

@@ -1,9 +1,10 @@
 /** Tells file systems of one type apart. Devices may get other names and numbers in a restart, so those don't count. */
 
-import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
+import { openSync, readdirSync, readSync, statSync } from 'node:fs'
 import { orElse } from '../../../shared/io-errors.ts'
 import type { Mount } from '../../stores/mounts.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
+import { closingFile } from '../../system/disposables.ts'
 
 /** By the name of each mark. A mark is empty if this process can't find it out. */
 export type Marks = Readonly<Record<string, string>>
@@ -27,13 +28,10 @@ export function volumeMarks({ device, fileSystem, mountPoint }: Mount): Marks {
 }
 
 function extUuid(device: string): string {
-  const [uuid, fd] = [Buffer.alloc(16), openSync(device, 'r')]
-  try {
-    readSync(fd, uuid, 0, uuid.length, EXT_UUID_AT)
-    return uuid.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
-  } finally {
-    closeSync(fd)
-  }
+  const uuid = Buffer.alloc(16)
+  using opened = closingFile(openSync(device, 'r'))
+  readSync(opened.fd, uuid, 0, uuid.length, EXT_UUID_AT)
+  return uuid.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
 function listedUuid(device: string): string {

@@ -1,7 +1,8 @@
 /** Waits until file systems have written their data. It blocks the thread. */
 
-import { closeSync, constants, fstatSync, openSync } from 'node:fs'
+import { constants, fstatSync, openSync } from 'node:fs'
 import { codeOf, describeOpError, IoError } from '../../../shared/io-errors.ts'
+import { closingFile } from '../../system/disposables.ts'
 import { fsPath } from '../../system/names.ts'
 import { native } from '../../system/native.ts'
 import { systemError } from '../../system/system-error.ts'
@@ -26,15 +27,11 @@ export function syncFileSystems(folders: readonly string[]): void {
 }
 
 function syncOnce(folder: string, synced: Set<number>): void {
-  const fd = openSync(fsPath(folder), constants.O_RDONLY | constants.O_DIRECTORY)
-  try {
-    const { dev } = fstatSync(fd)
-    if (synced.has(dev)) return
-    synced.add(dev)
+  using opened = closingFile(openSync(fsPath(folder), constants.O_RDONLY | constants.O_DIRECTORY))
+  const { dev } = fstatSync(opened.fd)
+  if (synced.has(dev)) return
+  synced.add(dev)
 
-    const result = native()?.syncFileSystem(fd) ?? 0
-    if (result < 0) throw systemError(-result, 'syncfs', folder)
-  } finally {
-    closeSync(fd)
-  }
+  const result = native()?.syncFileSystem(opened.fd) ?? 0
+  if (result < 0) throw systemError(-result, 'syncfs', folder)
 }

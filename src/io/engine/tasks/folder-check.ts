@@ -8,6 +8,7 @@ import type { Containment, ValidationWork } from '../../../work/types.ts'
 import { checkDirect } from '../../stores/direct.ts'
 import { Folders } from '../../stores/folders.ts'
 import { checkAllowed, checkOutsideDev } from '../../system/containment.ts'
+import { closing } from '../../system/disposables.ts'
 
 type Target = ValidationWork['targets'][number]
 
@@ -18,12 +19,8 @@ type Target = ValidationWork['targets'][number]
 export function checkFolder(target: Target, name: string, containment: Containment): void {
   checkAllowed(target.uri, containment)
   if (target.writes) checkOutsideDev(target.uri)
-  const folders = new Folders(containment, 1)
-  try {
-    checkIn(folders, target, name)
-  } finally {
-    folders.close()
-  }
+  using folders = closing(new Folders(containment, 1))
+  checkIn(folders, target, name)
 }
 
 function checkIn(folders: Folders, target: Target, name: string): void {

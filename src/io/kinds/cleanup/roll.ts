@@ -94,15 +94,11 @@ class Roll {
 
     if (orphans.length > 0 || !this.#unlistedOf(wanted).next().done) {
       await this.#withAccess(async (access, signal) => {
-        const reader = await openReader(access, signal)
-        try {
-          const unlisted = new UnlistedPuts(lane, reader)
-          await unlisted.deleteOwn(this.#unlistedOf(wanted), { asks: this.#given.checks })
-          await unlisted.deleteOrphans(orphans, this.#orphans)
-          await unlisted.confirmDeletes()
-        } finally {
-          reader.close()
-        }
+        using reader = await openReader(access, signal)
+        const unlisted = new UnlistedPuts(lane, reader)
+        await unlisted.deleteOwn(this.#unlistedOf(wanted), { asks: this.#given.checks })
+        await unlisted.deleteOrphans(orphans, this.#orphans)
+        await unlisted.confirmDeletes()
       })
     }
 
@@ -128,13 +124,11 @@ class Roll {
     const access = { containment: job.containment, remote, limits: limitsOfUnmeasuredWork(job.work), counters, lease }
 
     const stopped = new AbortController()
-    const timer = setInterval(() => isStopped(this.#lane) && stopped.abort(), LOOK_MS)
+    using _looking = setInterval(() => isStopped(this.#lane) && stopped.abort(), LOOK_MS)
     try {
       await ask(access, stopped.signal)
     } catch (error) {
       putNotes.reads.push({ uri: '', outcome: 'unreadable', reason: describeReason(error) })
-    } finally {
-      clearInterval(timer)
     }
   }
 }

@@ -21,6 +21,7 @@ import { connectionWarnings } from '../../stores/remote.ts'
 import { ifAnswering } from '../../system/answering.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
+import { closing } from '../../system/disposables.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { Caller, type CallerOptions } from './caller.ts'
 import { Leader, OVERTIME_MS } from './leader.ts'
@@ -77,20 +78,20 @@ class ConsistencyStages {
   async arm(work: ConsistencyWork, context: StageContext): Promise<Armed> {
     const { channel } = this.#runtime
     const run = runOf(channel.id, context.sequence)
+    using opening = new DisposableStack()
     let accesses: Access[]
     let warnings: readonly AgentCause[]
     try {
       if (context.lateByMs === undefined)
         await ifAnswering(work.bases, () => checkRoomForRounds(work, this.#runtime.containment))
       warnings = await connectionWarnings(work.bases, this.#runtime, work.store)
-      accesses = await openEndpoints({ ...work, folder: folderOf(run) }, this.#runtime)
+      accesses = await openEndpoints({ ...work, folder: folderOf(run) }, this.#runtime, opening)
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
     const endpoints = accesses.map(({ endpoint }) => endpoint)
     const fault = work.refusesOneMount ? await faultOfSharedMount(endpoints, run, context, channel) : null
     if (fault !== null) {
-      for (const access of accesses) access.close()
       return {
         run: async ({ startAt }) =>
           failedNow(new IoError('ONE_MOUNT_ONLY', `The check was refused: ${fault}`), startAt),
@@ -107,10 +108,9 @@ class ConsistencyStages {
       soon: setImmediate,
       accesses,
     })
-    const close = (): void => {
-      peers.asking.close()
-      for (const access of accesses) access.close()
-    }
+    opening.use(closing(peers.asking))
+    const held = opening.move()
+    const close = (): void => held.dispose()
     const running = { work, context, run, accesses, peers, warnings }
     return {
       disarm: async () => close(),

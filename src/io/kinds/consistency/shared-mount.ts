@@ -31,10 +31,9 @@ export async function faultOfSharedMount(
     if (heard.some((one) => one.through !== through)) isShared.resolve(false)
     else if (agents.every((name) => heard.some((one) => one.agent === name))) isShared.resolve(true)
   }
-  const stop = channel.listen(soleMountTopic, compare)
+  using _listening = channel.listen(soleMountTopic, compare)
   compare()
 
   const isRefused = await within(HEARING_MS, isShared.promise).catch(() => false)
-  stop()
   return isRefused ? fault : null
 }

@@ -1,12 +1,14 @@
 /** Opens and removes a folder that a stage has for itself, on files or object storage. */
 
 import { describeReason, IoError } from '../../../shared/io-errors.ts'
+import { unlessAborted } from '../../../shared/system/at-most.ts'
 import type { ConsistencyWork } from '../../../work/kinds/consistency/data.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import type { Removed } from '../../../work/results/result.ts'
 import type { PlanRuntime, RemoveLeft } from '../../engine/plan/runtime.ts'
 import { type Permit, permitOf } from '../../engine/targets/permit.ts'
-import { now, within } from '../../system/clock.ts'
+import { now } from '../../system/clock.ts'
+import { closing } from '../../system/disposables.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { openAccess } from './access/open.ts'
 
@@ -17,20 +19,18 @@ interface StageFolder extends Pick<ConsistencyWork, 'bases' | 'opTimeoutMs' | 's
 
 type Runtime = Pick<PlanRuntime, 'containment' | 'endpoint' | 'openUploads' | 'lease'>
 
-/** Opens an access to the stage's folder through each base. If one fails, it closes the others and throws. */
+/** Opens an access to the stage's folder through each base. They are closed with `held`. */
 export async function openEndpoints(
   { bases, folder, opTimeoutMs: timeoutMs, store = {} }: StageFolder,
   { containment, endpoint, openUploads }: Runtime,
+  held: DisposableStack,
 ): Promise<Access[]> {
   const accesses: Access[] = []
-  try {
-    for (const base of bases)
-      accesses.push(await openAccess({ base, folder, timeoutMs, store, containment, endpoint, openUploads }))
-    return accesses
-  } catch (error) {
-    for (const access of accesses) access.close()
-    throw error
+  for (const base of bases) {
+    const access = await openAccess({ base, folder, timeoutMs, store, containment, endpoint, openUploads })
+    accesses.push(held.use(closing(access)))
   }
+  return accesses
 }
 
 /** Deletes the stage folders that an earlier run left behind, whichever kind of stage has made them. */
@@ -57,16 +57,15 @@ export async function removeFolders(
     if (silent.has(one.bases.join())) continue
 
     const from = leasedNow()
-    let accesses: Access[] = []
     try {
+      using held = new DisposableStack()
       signal.throwIfAborted()
-      accesses = await openEndpoints(one, runtime)
-      deleted += await within(Number.POSITIVE_INFINITY, removeThrough(accesses, new Set(), permit), signal)
+      const accesses = await openEndpoints(one, runtime, held)
+      deleted += await unlessAborted(signal, removeThrough(accesses, new Set(), permit))
     } catch (error) {
       if (leasedNow() - from >= one.opTimeoutMs) silent.add(one.bases.join())
       failure ??= `Could not clean up ${one.bases[0]}${one.folder}: ${describeReason(error)}`
     }
-    for (const access of accesses) access.close()
   }
   return { deleted, failure }
 }

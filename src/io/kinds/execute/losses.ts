@@ -224,10 +224,6 @@ async function* objectsAmong(
     while (!name.startsWith(start) || !start.isWellFormed()) start = start.slice(0, -1)
   })
 
-  const reader = await openReader((await listingOf(base, work, runtime, lease)).access, runtime.closing)
-  try {
-    for await (const { names } of pagesIn(base, reader, { start })) yield* names.filter((name) => changes.has(name))
-  } finally {
-    reader.close()
-  }
+  using reader = await openReader((await listingOf(base, work, runtime, lease)).access, runtime.closing)
+  for await (const { names } of pagesIn(base, reader, { start })) yield* names.filter((name) => changes.has(name))
 }

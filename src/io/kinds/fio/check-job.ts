@@ -1,7 +1,7 @@
 /** Finds problems of a fio job on this host before any host starts. */
 
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempDisposableSync, statSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
@@ -226,11 +226,11 @@ const UNKNOWN_OPTION = 'end_of_check'
 /** fio checks the options of the job, also those that contradict each other. */
 async function checkOptions(job: PlacedJob, signal: AbortSignal): Promise<void> {
   const { text, sections, folder } = job
-  const own = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
+  using own = mkdtempDisposableSync(path.join(tmpdir(), 'paceline-fio-'))
   try {
-    const file = path.join(own, 'job.fio')
+    const file = path.join(own.path, 'job.fio')
     writeFileSync(file, `${gatedJob(text, sections)}\n[end]\n${UNKNOWN_OPTION}=1\n`)
-    await run('fio', ['--output-format=json', file], { env: gateVariables(own, job), cwd: folder, signal })
+    await run('fio', ['--output-format=json', file], { env: gateVariables(own.path, job), cwd: folder, signal })
   } catch (error) {
     const output = ['stderr', 'stdout'].map((name) => String((error as Record<string, unknown>)[name] ?? '')).join('\n')
     if (output.includes(UNKNOWN_OPTION)) return
@@ -240,7 +240,5 @@ async function checkOptions(job: PlacedJob, signal: AbortSignal): Promise<void> 
     throw new IoError('BAD_JOB', `fio refuses the job: ${lines.slice(0, 3).join('; ') || messageOf(error)}`, {
       cause: error,
     })
-  } finally {
-    rmSync(own, { recursive: true, force: true })
   }
 }

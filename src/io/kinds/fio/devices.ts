@@ -9,6 +9,7 @@ import { type JobSection, optionOf, writes } from '../../../work/kinds/fio/job-f
 import type { StageContext } from '../../../work/types.ts'
 import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
 import { deviceNumberAt } from '../../stores/device/device.ts'
+import { atEnd } from '../../system/disposables.ts'
 import { filesOf, type PlacedJob, pathOf } from './paths.ts'
 
 type Section = PlacedJob['sections'][number]
@@ -119,20 +120,17 @@ async function actionsIn(log: string): Promise<Map<string, boolean> | null> {
   if (stats === undefined) return actions
   if (!stats.isFile()) return null
   const input = createReadStream(log)
-  try {
-    let version: string | undefined
-    for await (const line of createInterface({ input })) {
-      version ??= /^fio version ([23]) iolog/.exec(line)?.[1]
-      if (version === undefined) return null
-      // In version 3, a line begins with its time.
-      const [name = '', action = ''] = line
-        .trim()
-        .replace(version === '3' ? /^[+-]?\d+\s*/ : '', '')
-        .split(/\s+/)
-      actions.set(name, actions.get(name) === true || action === 'write' || action === 'trim')
-    }
-    return actions
-  } finally {
-    input.destroy()
+  using _open = atEnd(() => input.destroy())
+  let version: string | undefined
+  for await (const line of createInterface({ input })) {
+    version ??= /^fio version ([23]) iolog/.exec(line)?.[1]
+    if (version === undefined) return null
+    // In version 3, a line begins with its time.
+    const [name = '', action = ''] = line
+      .trim()
+      .replace(version === '3' ? /^[+-]?\d+\s*/ : '', '')
+      .split(/\s+/)
+    actions.set(name, actions.get(name) === true || action === 'write' || action === 'trim')
   }
+  return actions
 }

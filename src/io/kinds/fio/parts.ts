@@ -1,5 +1,6 @@
 /** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
 
+import { addAbortListener } from 'node:events'
 import { existsSync, type Stats, statSync } from 'node:fs'
 import path from 'node:path'
 import { IoError, orElse } from '../../../shared/io-errors.ts'
@@ -280,12 +281,9 @@ export class FioStages {
     job: Pick<MeteredJob, 'meters' | 'host' | 'agents'>,
   ): Promise<StageResult> {
     const meter = new FioMeter({ run, sections: this.#job?.sections ?? [], startedAt, ...job }, options)
-    const onAbort = (): void => void run.stop()
-    options.signal.addEventListener('abort', onAbort, { once: true })
-    if (options.signal.aborted) onAbort()
+    using _stopping = addAbortListener(options.signal, () => void run.stop())
     const hang = await this.#untilEnd(run, options, () => meter.ops)
     const end = await run.ended
-    options.signal.removeEventListener('abort', onAbort)
 
     const result = meter.finish(end)
     if (hang !== null) return failResult(result, hang)

@@ -79,7 +79,8 @@ export class FioRun {
   readonly #errors = new FioOutput()
   readonly #fifos: number[] = []
   readonly #timers: NodeJS.Timeout[] = []
-  readonly #abandoned = Promise.withResolvers<null>()
+  /** Resolves when the process has ended or is abandoned: to null, or to the error if it couldn't be started. */
+  readonly #gone = Promise.withResolvers<unknown>()
   #isOver = false
   #departed: FioEnd['departures'] = new Map()
   /** When the first thread arrived at the gate. */
@@ -145,11 +146,9 @@ export class FioRun {
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => this.#output.add(text))
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#errors.add(text))
     this.#child.once('exit', () => clearTimeout(this.#report))
-    const failure = await new Promise<unknown>((resolve) => {
-      this.#child.once('error', resolve)
-      this.#child.once('close', () => resolve(null))
-      void this.#abandoned.promise.then(resolve)
-    })
+    this.#child.once('error', this.#gone.resolve)
+    this.#child.once('close', () => this.#gone.resolve(null))
+    const failure = await this.#gone.promise
     this.#isOver = true
     this.#endGuard(true)
     for (const timer of this.#timers) clearTimeout(timer)
@@ -257,7 +256,7 @@ export class FioRun {
     this.#child.stdout?.destroy()
     this.#child.stderr?.destroy()
     this.#child.unref()
-    this.#abandoned.resolve(null)
+    this.#gone.resolve(null)
   }
 
   /** Makes fio write its results so far and end. Kills it if it doesn't. */
@@ -271,11 +270,9 @@ export class FioRun {
 
       const hasLogs = this.#fifos.length > 0 && this.#sections.some((section) => logsOf(section).size > 0)
       const moreMs = hasLogs ? LOGS_MS : 0
-      const timer = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS + moreMs)
-      const last = setTimeout(() => this.#abandon(), ABANDON_MS + moreMs)
+      using _killing = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS + moreMs)
+      using _abandoning = setTimeout(() => this.#abandon(), ABANDON_MS + moreMs)
       await this.ended
-      clearTimeout(timer)
-      clearTimeout(last)
     }
     return await this.ended
   }

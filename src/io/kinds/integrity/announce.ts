@@ -12,6 +12,7 @@ import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
 import type { StageContext } from '../../../work/types.ts'
 import { ASKED_MAX, nextAgents } from '../../engine/channel/handover.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
+import { Scope } from '../../system/disposables.ts'
 import { PROMPT } from './tell.ts'
 
 /** A writer waits this long for its witnesses, as an agent at a barrier does for a majority, ms. */
@@ -37,11 +38,11 @@ export async function announce(
   const isSuccessor = lateByMs !== undefined
   const { names, needed } = witnessesOf(agent, agents)
   const send = (to: string): void => channel.send(ledgerTopic, { ...ledger, told: PROMPT }, [to])
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(), isSuccessor ? SUCCESSOR_WAIT_MS : WAIT_MS)
+  using waiting = new Scope(signal)
+  const timer = setTimeout(() => waiting.end(), isSuccessor ? SUCCESSOR_WAIT_MS : WAIT_MS)
 
   // During a rolling restart, a successor's next agents may be away for minutes.
-  const isKnown = await handover.deliver(send, names, isSuccessor ? 1 : needed, AbortSignal.any([signal, late.signal]))
+  const isKnown = await handover.deliver(send, names, isSuccessor ? 1 : needed, waiting.signal)
   clearTimeout(timer)
   signal.throwIfAborted()
   if (isKnown) return

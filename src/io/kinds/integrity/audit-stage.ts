@@ -7,6 +7,7 @@ import { unaudited, unheard } from '../../../work/kinds/integrity/load-findings.
 import type { StageContext } from '../../../work/types.ts'
 import { agentOfWriter, writerName, writerNumber } from '../../../work/writers.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
+import { closing } from '../../system/disposables.ts'
 import type { Place } from './access.ts'
 import { Audit, type AuditOptions } from './audit.ts'
 import { AuditNotes } from './audit-notes.ts'
@@ -214,7 +215,10 @@ export class AuditStage {
 
   /** The asking agent has waited for `settleMs` already, so one read of each object is enough. */
   async #readAgain(objects: Objects, limitMs: number): Promise<Objects> {
-    const place = await this.#options.openAgain().catch(() => null)
+    using place = await this.#options
+      .openAgain()
+      .then(closing)
+      .catch(() => null)
     if (place === null) return new Map()
     const ledgers = [...objects.keys()]
     const { patienceMs, settleMs } = this.#common
@@ -224,7 +228,7 @@ export class AuditStage {
       patienceMs: Math.min(patienceMs, Math.max(settleMs, SECOND_READS_MS_MIN)),
       includes: (ledger, _object, index) => objects.get(ledger)?.has(index) === true,
     })
-    await audit.run().finally(() => place.close())
+    await audit.run()
     return new Map(ledgers.map((ledger) => [ledger, new Set(audit.right(ledger))]))
   }
 }

@@ -5,6 +5,7 @@ import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from 
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledger.ts'
 import { findingOf, type Item, type Path, unreadPath, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
+import { Scope } from '../../system/disposables.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, resultOf } from './audited.ts'
 import { judge, type Returned } from './judge.ts'
@@ -168,12 +169,12 @@ export class Audit {
     const { bases, place, clock, patienceMs, signal } = this.#options
     // Storage that didn't answer the audit isn't waited for again.
     if (this.#indexes(ledger, (item) => verdictOf(item) === 'unchecked').length > 0) return false
-    const over = new AbortController()
-    const late = clock.sleep(patienceMs, AbortSignal.any([signal, over.signal])).then(() => null)
+    using reading = new Scope(signal)
+    const late = clock.sleep(patienceMs, reading.signal).then(() => null)
     late.catch(() => {})
     const read = (expected: Version): Promise<Returned> =>
       Promise.race([place.lanes[0]?.read(bases[0] + folderOf(ledger.run), expected) ?? null, late]).catch(() => null)
-    return await isOvertaken(ledger, read).finally(() => over.abort())
+    return await isOvertaken(ledger, read)
   }
 
   /** Returns the findings of the audit, with one entry for each ledger. */
@@ -220,12 +221,11 @@ export class Audit {
   async #sweep(sweep: Sweep, isLast: boolean): Promise<void> {
     sweep.answeredAt = this.#options.clock.now()
     sweep.isOver = true
-    const over = new AbortController()
-    const stop = AbortSignal.any([this.#options.signal, over.signal])
+    using reading = new Scope(this.#options.signal)
+    const stop = reading.signal
     await Promise.race([this.#readAll(sweep, isLast, stop), this.#runOutOfTime(sweep, stop)]).catch((error) => {
       if (!stop.aborted) throw error
     })
-    over.abort()
   }
 
   async #runOutOfTime(sweep: Sweep, stop: AbortSignal): Promise<void> {

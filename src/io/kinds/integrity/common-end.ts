@@ -32,9 +32,9 @@ export async function missedMsOf(
   const look = (): void => {
     if (Number.isFinite(heardLoadAfterMs(channel, context.sequence))) heard.resolve()
   }
-  const stopListening = channel.listen(ledgerTopic, look)
+  using _listening = channel.listen(ledgerTopic, look)
   look()
-  await Promise.race([heard.promise, handover.askAgain(context, signal)]).finally(stopListening)
+  await Promise.race([heard.promise, handover.askAgain(context, signal)])
 
   const missedMs = now() - startAt - heardLoadAfterMs(channel, context.sequence)
   return missedMs < MISSED_MS ? 0 : missedMs

@@ -1,6 +1,7 @@
 /** Keeps what the audits have found right, and removes that in a cleanup. */
 
 import { codeOf, describeReason } from '../../../shared/io-errors.ts'
+import { unlessAborted } from '../../../shared/system/at-most.ts'
 import { isRepeated } from '../../../work/attempts.ts'
 import type { IntegrityWork } from '../../../work/kinds/integrity/data.ts'
 import { folderOf, writerOf } from '../../../work/kinds/integrity/folder.ts'
@@ -11,7 +12,8 @@ import type { Removed } from '../../../work/results/result.ts'
 import type { StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { type Permit, permitOf, untilPermitted } from '../../engine/targets/permit.ts'
-import { now, within } from '../../system/clock.ts'
+import { now } from '../../system/clock.ts'
+import { closing } from '../../system/disposables.ts'
 import { onAnyEndpoint, type Place } from './access.ts'
 import type { Checked } from './audit-stage.ts'
 import { type Removable, removedBefore, withLostAudits } from './lost-auditors.ts'
@@ -133,7 +135,7 @@ export class Removal {
   /** Through every endpoint, because they may have diverged. One that works is enough. */
   async #remove({ work, run, writers, evidence }: Removable, permit: Permit, signal: AbortSignal): Promise<number> {
     if (writers.length === 0) return 0
-    const place = await this.#open(work)
+    using place = closing(await this.#open(work))
     const deleted = new Set<string>()
     const remove = onAnyEndpoint(work, run, async (folder) => {
       const [access] = place.lanes
@@ -144,7 +146,7 @@ export class Removal {
       await access?.remove(folder, names, permit)
       for (const name of names) deleted.add(name)
     })
-    await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
+    await unlessAborted(signal, remove)
     return deleted.size
   }
 }

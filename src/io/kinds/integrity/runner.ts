@@ -33,6 +33,7 @@ import { connectionWarnings } from '../../stores/remote.ts'
 import { ifAnswering, whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
+import { Scope } from '../../system/disposables.ts'
 import { onAnyEndpoint, openPlace, type Place } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type PastLoad } from './audit-stage.ts'
@@ -258,7 +259,7 @@ class IntegrityStages {
     // A process that is late for the load waits for nobody.
     const awaited = lateByMs > 0 || hasMissedStart ? [] : context.agents.filter((name) => name !== context.agent)
     const others = () => awaited.map(latestOf)
-    const stop = new AbortController()
+    using stop = new Scope()
     let isAnnouncing = false
     let missedMs = 0
     const isHeldBack = (): boolean => isAnnouncing
@@ -284,7 +285,6 @@ class IntegrityStages {
       if (!isSuccessor) missedMs = await missedMsOf(this.#runtime, context, options, now() - announcedAt)
       isAnnouncing = false
     } catch (cause) {
-      stop.abort()
       const error = new IoError(
         'NOT_WRITABLE',
         `Cannot create ${work.bases[0]}${folderOf(run)}: ${describeReason(cause)}`,
@@ -293,7 +293,7 @@ class IntegrityStages {
       return failResult(meter.finish(), cause instanceof IoError ? cause : error)
     }
     if (missedMs > 0) {
-      stop.abort()
+      stop.end()
       await begun
       meter.finish()
       return await this.#restOfLoad(running, load, missedMs)
@@ -306,7 +306,7 @@ class IntegrityStages {
     }
     for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
     this.#channel.thin(ledgerTopic, (ledger) => ledger.sequence < sequence)
-    const stopListening = this.#channel.listen(ledgerTopic, hear)
+    const listening = this.#channel.listen(ledgerTopic, hear)
     let hasToldDamage = false
     const tellLast = keepTelling(this.#channel, context, options.startAt, () => {
       const ledger = load.ledger(timesMax(context.agents.length))
@@ -331,11 +331,11 @@ class IntegrityStages {
     options.draft?.show(() => withCauses(soFar(), warnings()), meter.startedAt + AFTER_SAMPLE_MS)
     const ended = held === undefined ? options.signal : AbortSignal.any([options.signal, held.lost])
     await sleep(meter.startedAt + work.durationMs - now(), ended).catch(() => {})
-    stop.abort()
+    stop.end()
     meter.endLoad()
     // Operations that hang get their time, so that a pause at the end is measured in full.
     const defect = await untilEnded(lanes, running).catch(() => null)
-    stopListening()
+    listening[Symbol.dispose]()
     const own = load.finish()
     tellLast(own)
     // The result takes these to all agents, for the audit.

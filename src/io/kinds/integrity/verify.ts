@@ -9,6 +9,7 @@ import { unreadPath, withUnlisted } from '../../../work/kinds/integrity/load-fin
 import { untilAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { resolveContainment } from '../../system/containment.ts'
+import { closing } from '../../system/disposables.ts'
 import { openPlace } from './access.ts'
 import { Audit } from './audit.ts'
 import { CLEANED, resultOf, whyUnshared } from './audited.ts'
@@ -75,7 +76,9 @@ export async function verifyLedgers(
   const containment = { ...resolveContainment(bases.map(withoutDeviceSlash), false), insecure, proxy, vmIdentity }
   const lanes = Math.max(LANES, bases.length)
   const regionOf = (_run: string, name: string) => ledgers.find(({ writer }) => writer === name)?.home?.region
-  const place = await openPlace({ bases, lanes, size, syncs: false, timeoutMs, containment, endpoint, store, regionOf })
+  using place = closing(
+    await openPlace({ bases, lanes, size, syncs: false, timeoutMs, containment, endpoint, store, regionOf }),
+  )
   const times = new Map(ledgers.map((ledger) => [ledger.writer, timesIn(ledger, journal)]))
   const apartFrom = (ledger: Ledger): Ledger[] => all.filter((other) => isApart(ledger, other))
   /** Those whose folder looks the same from here. */
@@ -95,37 +98,32 @@ export async function verifyLedgers(
       all.filter((other) => !isOfAgent(other, ledger.writer) && !isApart(ledger, other)),
     )
   }
-  try {
-    const audit = new Audit({
-      ...options,
-      bases,
-      ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [], audits: [] } : { ledgers, readers: all }),
-      excuse: (audited) => excuse(ledgers.find(({ writer }) => writer === audited.writer) ?? audited),
-      // The folder of a writer that finished may have been deleted on purpose since.
-      diskOf: (ledger) => {
-        const counts = ledger.home?.region === undefined ? isHere(ledger) && !ledger.isFinal : !isCopy
-        return counts ? ledger.home?.disk : undefined
-      },
-      writtenOf: ({ writer }, lane) => times.get(writer)?.[lane],
-      place,
-      clock: { now, sleep },
-      measure: (_op, _name, perform) => perform(),
-    })
-    await audit.run()
-    const audited: Audited[] = []
-    for (const { ledger, audited: one } of audit.results()) {
-      const { found } = one
-      const reason =
-        found?.unchecked && isElsewhere(ledger) ? { found: { ...found, reason: whyUnreadable(ledger) } } : {}
-      audited.push({ ...one, ...reason, ...((await audit.isOvertaken(ledger)) && { isBehind: true }) })
-    }
-    return {
-      audited: isCopy ? audited : withOwnUnlisted(audited, all),
-      folder: bases[0] + folderOf(run),
-      isCached: place.isCached(),
-    }
-  } finally {
-    place.close()
+  const audit = new Audit({
+    ...options,
+    bases,
+    ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [], audits: [] } : { ledgers, readers: all }),
+    excuse: (audited) => excuse(ledgers.find(({ writer }) => writer === audited.writer) ?? audited),
+    // The folder of a writer that finished may have been deleted on purpose since.
+    diskOf: (ledger) => {
+      const counts = ledger.home?.region === undefined ? isHere(ledger) && !ledger.isFinal : !isCopy
+      return counts ? ledger.home?.disk : undefined
+    },
+    writtenOf: ({ writer }, lane) => times.get(writer)?.[lane],
+    place,
+    clock: { now, sleep },
+    measure: (_op, _name, perform) => perform(),
+  })
+  await audit.run()
+  const audited: Audited[] = []
+  for (const { ledger, audited: one } of audit.results()) {
+    const { found } = one
+    const reason = found?.unchecked && isElsewhere(ledger) ? { found: { ...found, reason: whyUnreadable(ledger) } } : {}
+    audited.push({ ...one, ...reason, ...((await audit.isOvertaken(ledger)) && { isBehind: true }) })
+  }
+  return {
+    audited: isCopy ? audited : withOwnUnlisted(audited, all),
+    folder: bases[0] + folderOf(run),
+    isCached: place.isCached(),
   }
 }
 

@@ -56,14 +56,12 @@ export async function syncPrepared(
     signal,
   }
   // The barrier only waits for an agent that reports progress.
-  const reports = setInterval(() => onProgress?.(progressAfter(result)), progressIntervalMs)
+  using _reports = setInterval(() => onProgress?.(progressAfter(result)), progressIntervalMs)
   try {
     await inThread(pool, watched, 'syncFileSystems', folders)
     return result
   } catch (error) {
     return failResult(result, signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)
-  } finally {
-    clearInterval(reports)
   }
 }
 

@@ -1,8 +1,9 @@
 /** Finds the signatures on a device, on its partitions, and on the disk that it is a part of. */
 
-import { closeSync, constants, openSync, readSync } from 'node:fs'
+import { constants, openSync, readSync } from 'node:fs'
 import { describeReason, messageOf } from '../../../shared/io-errors.ts'
 import { pageAligned } from '../../system/direct-io.ts'
+import { closingFile } from '../../system/disposables.ts'
 import { otherPartitions, probe } from './blkid.ts'
 import { partitionsOf, type Region } from './partitions.ts'
 import { type ReadAt, type Signature, signaturesOf } from './signatures.ts'
@@ -99,17 +100,13 @@ function reading<Found>(place: string, bytes: number, look: (read: ReadAt) => Fo
   window ??= pageAligned(WINDOW_BYTES)
   const buffer = window
   const blocks = new Map<number, Uint8Array>()
-  const fd = openSync(place, constants.O_RDONLY | constants.O_DIRECT)
-  try {
-    return look((offset, length) => {
-      const first = offset - (offset % WINDOW_BYTES)
-      if (first >= bytes) return new Uint8Array()
-      const block =
-        blocks.get(first) ?? new Uint8Array(buffer.subarray(0, readSync(fd, buffer, 0, WINDOW_BYTES, first)))
-      blocks.set(first, block)
-      return block.subarray(offset - first, offset + length - first)
-    })
-  } finally {
-    closeSync(fd)
-  }
+  using opened = closingFile(openSync(place, constants.O_RDONLY | constants.O_DIRECT))
+  return look((offset, length) => {
+    const first = offset - (offset % WINDOW_BYTES)
+    if (first >= bytes) return new Uint8Array()
+    const block =
+      blocks.get(first) ?? new Uint8Array(buffer.subarray(0, readSync(opened.fd, buffer, 0, WINDOW_BYTES, first)))
+    blocks.set(first, block)
+    return block.subarray(offset - first, offset + length - first)
+  })
 }

@@ -30,7 +30,8 @@ function open(topic: Topic<Counted>, inResults: readonly Counted[] = []) {
       return inResults.map((one) => ({ output: JSON.stringify(one) }) as StageResult)
     },
   })
-  const stop = channel.listen(topic, ({ count }) => seen.heard.push(count))
+  const listening = channel.listen(topic, ({ count }) => seen.heard.push(count))
+  const stop = (): void => listening[Symbol.dispose]()
   const hear = (agent: string, ...counts: number[]): void => {
     for (const count of counts) channel.receive(topic, { agent, count }, agent)
   }
