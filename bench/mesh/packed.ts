@@ -65,12 +65,12 @@ class Agent {
   constructor(mesh: Mesh, pack: Pack) {
     this.mesh = mesh
     this.#pack = pack
-    mesh.editions?.keep(() => undefined)
+    mesh.editions.keep(() => undefined)
     mesh.onEvent((event) => this.#hear(event))
     mesh.onProposed(async ({ members }) => {
       const peers = firstWitnesses(mesh.name, members)
       this.#witnesses = members.filter(({ peer }) => peers.includes(peer))
-      mesh.posts?.keepLinks?.(peers)
+      mesh.posts.keepLinks(peers)
     })
     setTimeout(() => setInterval(() => this.#tell(), 1000), 1000 * Math.random())
   }
@@ -89,7 +89,7 @@ class Agent {
     if (event.type === 'run_stage') {
       this.stage = { plan: event.plan, sequence: event.sequence }
       this.#isWorking = true
-      this.mesh.loadArmed?.(event.plan, event.sequence)
+      this.mesh.loadArmed(event.plan, event.sequence)
     }
     if (event.type === 'plan_finished') troubles.add(`the plan ended: ${event.status} ${describeEnding(event.ending)}`)
     if (event.type === 'fault' || event.type === 'trouble') troubles.add(event.error.message)
@@ -100,13 +100,13 @@ class Agent {
     const { mesh } = this
     const { recording, ordinary } = this.#pack
     const { plan, sequence } = this.stage
-    mesh.working?.(plan, sequence)
+    mesh.working(plan, sequence)
     mesh.publishProgress({ ...recording.progress, uid: plan.uid, sequence })
 
     this.#serial += 1
     const edition = { ...recording.edition, peer: mesh.peerId, name: mesh.name, sequence, serial: this.#serial }
     for (const { peer, name } of this.#witnesses) {
-      if (ordinary.includes(name)) mesh.posts?.send(peer, JSON.stringify({ uid: plan.uid, edition }))
+      if (ordinary.includes(name)) mesh.posts.send(peer, JSON.stringify({ uid: plan.uid, edition }))
     }
   }
 }

@@ -29,7 +29,7 @@ export async function recordAgent(): Promise<Recording> {
 
   const recording = { progress: {}, edition: {}, report: '' }
   const recorded = Promise.withResolvers<Recording>()
-  mesh.posts?.onPost((_, text) => {
+  mesh.posts.onPost((_, text) => {
     const post = JSON.parse(text)
     if (post.edition?.samples) recording.edition = post.edition
   })

@@ -113,18 +113,18 @@ export function startAgent(options: AgentOptions): Agent {
   /** The open barrier of a plan that runs without this peer. */
   let openSequence = 0
   const wires: Wires = {
-    send: (peer, text) => mesh.posts?.send(peer, text),
+    send: (peer, text) => mesh.posts.send(peer, text),
     spread: (data) => mesh.publishProgress(data, true),
     isLost: watchLosses(mesh),
   }
-  mesh.posts?.onPost((from, text) => work?.hear(from, jsonIn(text)))
-  mesh.editions?.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
+  mesh.posts.onPost((from, text) => work?.hear(from, jsonIn(text)))
+  mesh.editions.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
   const runtimeFor = (start: StartDecision): AgentRuntime => {
     const wasMember = work?.planId === start.plan.uid
     const { runId, containment, ownPlan, endpoint, out, parentOut } = options
     const self = { peer: mesh.peerId, name: mesh.name }
     const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
-    const sharesHost = (peer: PeerId) => mesh.sharesHost?.(peer) === true
+    const sharesHost = (peer: PeerId) => mesh.sharesHost(peer)
     const peers = { wires, versionOf, sharesHost, offsetMs: () => mesh.status().clock?.offsetMs ?? 0 }
     return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, out, parentOut, start, wasMember, ...peers })
   }
@@ -141,7 +141,7 @@ export function startAgent(options: AgentOptions): Agent {
   }
   mesh.onProposed(async (start) => {
     proposed = runtimeFor(start)
-    mesh.posts?.keepLinks?.(firstWitnesses(proposed.agent, start.members))
+    mesh.posts.keepLinks(firstWitnesses(proposed.agent, start.members))
     // If this process was cut off, its former work must have stopped before it is admitted again.
     const stopped = work?.planId === start.plan.uid && work.stopped()
     await Promise.all([proposed.ready(openSequence), stopped, proposed.isReturned && notePredecessors(options, start)])
@@ -222,7 +222,7 @@ class PlanWork {
     const exchange = new EditionExchange({
       start: runtime.start,
       self: { peer: mesh.peerId, name: runtime.agent },
-      send: (peer, text) => mesh.posts?.send(peer, text),
+      send: (peer, text) => mesh.posts.send(peer, text),
     })
     this.exchange = exchange
     if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)

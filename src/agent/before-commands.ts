@@ -69,7 +69,7 @@ export class BeforeCommands {
     const barrier = runtime.start.spec.stages[event.sequence - 1]?.barrier
     return await this.#heard.outcomeOf(event.sequence, command, {
       signal,
-      crowdedMs: mesh.crowdedMs?.() ?? 0,
+      crowdedMs: mesh.crowdedMs(),
       // An agent may be silent for as long as the barrier waits for it.
       patienceMs: on === null ? 0 : (barrier?.lostAfterMs ?? 0),
       isCutOff: () => awaitsLeader(mesh.status()),

@@ -120,7 +120,7 @@ export class OwnFaults {
   /** Brings about what `dueAt` has said. It resolves when the agent may say that it is ready, which a cut doesn't delay. */
   async carryOut({ killedBy, killAt = 0, delayedBy = [] }: DueFaults, stage: FinishedStage): Promise<void> {
     const { plan, report, signal } = stage
-    await this.#mesh.editions?.deposit(plan, report)
+    await this.#mesh.editions.deposit(plan, report)
 
     for (const { kind, flag, ms } of delayedBy) {
       if (signal.aborted) break
@@ -129,7 +129,7 @@ export class OwnFaults {
       this.#log({ event: 'node.warning', code: 'DELAYED', message })
       if (kind === 'slow') await dawdle(ms, stage)
       else if (kind === 'freeze') freeze(ms)
-      else this.#mesh.cut?.(ms)
+      else this.#mesh.cut(ms)
     }
     if (killedBy === undefined) return
 

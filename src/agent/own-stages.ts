@@ -138,7 +138,7 @@ export class OwnStages {
     const { plan, members } = mesh.status()
     // If the stage hasn't stopped yet, the witnesses have its last edition.
     if (held === undefined || held.samples !== null || plan === null || members.length < 2) return
-    await mesh.editions?.deposit(plan, held.report)
+    await mesh.editions.deposit(plan, held.report)
   }
 
   async #run(event: RunStage, signal: AbortSignal): Promise<void> {
@@ -227,7 +227,7 @@ export class OwnStages {
     const warmupSeconds = this.#runtime.warmupSeconds(sequence)
     // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
     const onProgress = (progress: StageProgress): void => {
-      mesh.working?.(plan, sequence)
+      mesh.working(plan, sequence)
       void warmupSeconds.then((seconds) => recorder.hold.progressed(sequence, progress, seconds))
       this.#tell(sequence, progress)
     }
@@ -421,7 +421,7 @@ export class OwnStages {
     // A failure that excludes this agent or aborts the plan is reported at once.
     if (status === 'ok' || optional || barrier?.policy === 'best_effort') {
       const over = afterWork(this.#progress)
-      const crowdedMs = this.#options.mesh.crowdedMs?.() ?? 0
+      const crowdedMs = this.#options.mesh.crowdedMs()
       await this.commands.untilEnded(sequence, names, {
         signal,
         crowdedMs,

@@ -68,7 +68,7 @@ export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
 }
 
 async function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Promise<Start> {
-  const crowdedMs = mesh.crowdedMs?.() ?? 0
+  const crowdedMs = mesh.crowdedMs()
   const lateMs = now() - start.startAt - crowdedMs
   if (lateMs <= IN_TIME_MS || event.members.length === 1) return start
 
@@ -156,7 +156,7 @@ async function untilAllArmed({ event, mesh, signal }: ReleasedStage): Promise<St
     }),
   )
   signal.throwIfAborted()
-  mesh.loadArmed?.(event.plan, event.sequence)
+  mesh.loadArmed(event.plan, event.sequence)
   return await unlessAborted(signal, told.promise)
 }
 

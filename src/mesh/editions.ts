@@ -35,18 +35,17 @@ export class EditionDesk implements Editions {
       ...(serial !== undefined && { serial }),
     } as const
     checkOwn(deposit)
-    const over = Promise.withResolvers<void>()
-    let isHeld = false
+    const isHeld = Promise.withResolvers<boolean>()
     const hear = (output: Output): void => {
-      if (output.type === 'deposited' && output.plan.uid === plan.uid && output.sequence === sequence) isHeld = true
-      if (isHeld || output.type === 'plan_finished') over.resolve()
+      const isAnswer = output.type === 'deposited' && output.plan.uid === plan.uid && output.sequence === sequence
+      if (isAnswer || output.type === 'plan_finished') isHeld.resolve(isAnswer)
     }
 
     this.#waiting.add(hear)
     this.#feed(deposit)
-    await atMost(limits.depositMs, over.promise)
+    const answer = await atMost(limits.depositMs, isHeld.promise)
     this.#waiting.delete(hear)
-    return isHeld
+    return answer === true
   }
 
   hear(output: Output): void {

@@ -151,7 +151,7 @@ class RunningMesh implements Mesh {
       onPath: (news) => {
         if (!this.#peers.isCut()) this.#driver?.feed(news)
       },
-      onEvidence: ({ peerId, incarnation }, evidence) => this.noteEvidence({ peer: peerId, incarnation }, evidence),
+      onEnded: ({ peerId, incarnation }) => this.noteEvidence({ peer: peerId, incarnation }, { kind: 'gone' }),
       onUnreached: (address, why, name) => {
         // A client needs only one peer, and often has no route to the others.
         if (role === 'agent' || why.kind === 'large_packets') this.#finder.warnUnreached(address, why, name)
@@ -178,7 +178,7 @@ class RunningMesh implements Mesh {
       agents: () => this.#peers.directory.agents.size + 1,
       isOwn: (address) => this.#peers.where.isOwn(address),
       ask: (address) => askListener(address, key, this.#closing.signal),
-      join: (address) => this.#peers.join(address),
+      join: (address) => this.#peers.dialer.join(address),
     })
     const member: Member = { peer: this.peerId, name, incarnation: this.incarnation }
     const carrier: Carrier = {
@@ -197,7 +197,7 @@ class RunningMesh implements Mesh {
   async open(warning: MeshError | undefined): Promise<void> {
     if (warning !== undefined) this.#emit({ type: 'trouble', error: warning })
     if (this.#driver !== undefined) {
-      this.#peers.neighbours.gossip = gossipLinks(this.#node, (peer) => this.#peers.gossipConnectionTo(peer))
+      this.#peers.neighbours.gossip = gossipLinks(this.#node, (peer) => this.#peers.neighbours.connectionTo(peer))
     }
     await this.#peers.open()
     if (this.#driver !== undefined) await this.#openAgent()
@@ -286,7 +286,7 @@ class RunningMesh implements Mesh {
   }
 
   cut(ms: number): void {
-    this.#peers.cutUntil = Math.max(this.#peers.cutUntil, steadyNow() + ms)
+    this.#peers.cut(ms)
   }
 
   status(): CoreStatus {
@@ -347,7 +347,9 @@ class RunningMesh implements Mesh {
 
   async openClient(peerId: string, signal: AbortSignal, addrs: readonly string[] = []): Promise<ClientChannel> {
     try {
-      const stream = await this.#peers.openRequest(peerId, addrs, signal)
+      const record = this.#peers.records.of(peerId)
+      if (record.addrs.length === 0) record.addrs = addrs
+      const stream = await this.#peers.dialer.openRequest(record, signal)
       return clientChannel(stream, { peer: peerId, bytesMax: limits.clientFrameBytesMax })
     } catch (error) {
       throw new MeshError('MESH_CHANNEL', `Cannot connect to peer ${peerId}: ${allMessages(error)}`, error)
@@ -388,7 +390,7 @@ class RunningMesh implements Mesh {
       onProgress: (from, incarnation, data) => this.#onProgress(from, incarnation, data),
       onRefused: (reason, from, expected, got) => this.#peers.refuse(from, reason, expected, got),
       onWatching: (from) => this.#subscribers.add(from),
-      knows: (peer, incarnation) => this.#peers.knows(peer, incarnation),
+      knows: (peer, incarnation) => this.#peers.records.agentOf(peer, incarnation) !== undefined,
       guardOf: (peer) => this.#peers.guardOf(peer),
       isCut: () => this.#peers.isCut(),
     })
@@ -438,7 +440,7 @@ class RunningMesh implements Mesh {
   /** Reports an output that isn't for the network to the listeners, and updates the mesh's own state. */
   #act(output: Exclude<Output, { type: 'send' | 'broadcast' | 'probe' }>): void {
     // Listeners may take long or wait for a start, so first send what others are waiting for.
-    this.#peers.writeOut()
+    this.#peers.outbox.writeOut()
     this.#emit(output)
     this.editions.hear(output)
     if (output.type === 'plan_proposed') void this.#arm(output.decision)
@@ -446,7 +448,7 @@ class RunningMesh implements Mesh {
       this.#isAfterPlan = output.type === 'plan_finished'
       this.#subscribers.announceSoon()
     }
-    if (output.type === 'leader_lost' && output.ballot.peer === this.peerId) this.#peers.stopGreeting()
+    if (output.type === 'leader_lost' && output.ballot.peer === this.peerId) this.#peers.dialer.dropWaiting()
     if (output.type === (this.#options.group === undefined ? 'leader_elected' : 'decided'))
       clearInterval(this.#connectingTimer)
     if (output.type === 'decided' && this.#options.group !== undefined) {
@@ -534,7 +536,7 @@ class RunningMesh implements Mesh {
   }
 
   #onProgress(from: string, incarnation: string, data: unknown): void {
-    const name = this.#peers.nameOf(from, incarnation)
+    const name = this.#peers.records.agentOf(from, incarnation)?.name
     if (name !== undefined) this.#emit({ type: 'agent_progress', from, name, data })
   }
 

@@ -139,7 +139,7 @@ export interface Posts {
   send(peerId: string, text: string): void
   onPost(hear: (from: string, text: string) => void): void
   /** Call it when a plan is proposed: links to these peers are opened before its start, and kept until its end. */
-  keepLinks?(peerIds: readonly string[]): void
+  keepLinks(peerIds: readonly string[]): void
 }
 
 /** The newest edition that this agent has of a report, if it is newer than `wanted.after`. It must not throw. */
@@ -170,23 +170,23 @@ export interface Mesh extends AsyncDisposable {
   /** Known peers of this run, self first. */
   peers(): readonly PeerInfo[]
   /** Addresses that can't be reached at present: those of `join`, and those of peers that only others have met. */
-  unreached?(): readonly FailedAddress[]
+  unreached(): readonly FailedAddress[]
   /** What the network keeps this peer from reaching, as sentences with a cure. */
-  networkProblems?(): readonly string[]
+  networkProblems(): readonly string[]
   /** Dials the addresses of `join` that aren't connected, without waiting for their next attempt. */
-  joinNow?(): void
+  joinNow(): void
   /** Tries the paths to these peers and to those that this one keeps links to, and connects to them. Throws MeshError with code `MESH_VALUE` for a wrong address. */
-  tryPaths?(peers: readonly { readonly peer: string; readonly addrs: readonly string[] }[]): Promise<PathTrial[]>
+  tryPaths(peers: readonly { readonly peer: string; readonly addrs: readonly string[] }[]): Promise<PathTrial[]>
   /** True while a process that exists hasn't answered yet: it has accepted a connection, or is of this run and host. It may lack CPU time. */
-  awaitsBusyPeer?(): boolean
+  awaitsBusyPeer(): boolean
   /** How long a peer of this host may be silent because so many share its cores; 0 if there are few. */
-  crowdedMs?(): number
+  crowdedMs(): number
   /** True for another process of this run that was found on this host. */
-  sharesHost?(peerId: string): boolean
+  sharesHost(peerId: string): boolean
   /** Role agent: by this evidence, a decision that drops the process says whether it may have worked on. */
-  noteEvidence?(process: ProcessId, evidence: Evidence): void
+  noteEvidence(process: ProcessId, evidence: Evidence): void
   /** Role agent, for chaos tests: silently drops all messages from and to other agents for this time. Connections and commands stay. */
-  cut?(ms: number): void
+  cut(ms: number): void
   status(): CoreStatus
   /**
    * Reports events in order; the listener must not throw. Returns a function that removes it. Events from before the first
@@ -205,13 +205,13 @@ export interface Mesh extends AsyncDisposable {
   withdraw(submission: string, ending: StopRequest): void
   ready(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): void
   /** The running stage waits for the common start of its load, which the event `start_load` brings. */
-  loadArmed?(plan: PlanRef, sequence: number): void
+  loadArmed(plan: PlanRef, sequence: number): void
   /** The running stage is getting on, so limits with the rule `unless_working` wait for it. */
-  working?(plan: PlanRef, sequence: number): void
+  working(plan: PlanRef, sequence: number): void
   /** `isForAll`: every agent gets it, also in a large run in which only some watch. */
   publishProgress(data: unknown, isForAll?: boolean): void
-  readonly posts?: Posts
-  readonly editions?: Editions
+  readonly posts: Posts
+  readonly editions: Editions
   /** Role agent: called for each client stream. */
   onClient(handler: (channel: ClientChannel) => void): void
   /**

@@ -21,13 +21,13 @@ it('a leader that is cut off hears nothing, reaches nobody and releases nothing,
   const old = peers.find(({ mesh }) => mesh.status().role === 'leader') as TestPeer
   const others = peers.filter((peer) => peer !== old)
   const posts: string[] = []
-  for (const { mesh } of peers) mesh.posts?.onPost((_, text) => posts.push(`${mesh.name} got ${text}`))
+  for (const { mesh } of peers) mesh.posts.onPost((_, text) => posts.push(`${mesh.name} got ${text}`))
 
-  old.mesh.cut?.(HOUR)
+  old.mesh.cut(HOUR)
   const cutAt = performance.now()
   for (const { mesh } of peers) {
     mesh.publishProgress('news', true)
-    for (const to of peers) if (to.mesh !== mesh) mesh.posts?.send(to.mesh.peerId, mesh.name)
+    for (const to of peers) if (to.mesh !== mesh) mesh.posts.send(to.mesh.peerId, mesh.name)
   }
   walk.goOn(1)
   for (const peer of others) await peer.until('it is in stage 2', () => peer.of('run_stage').length === 2)

@@ -90,10 +90,10 @@ it('a message opens a link, which ends again without losing a later one', SLOW, 
   await untilSparse(peers)
   const [from, to] = strangers(peers)
   const heard: string[] = []
-  to.mesh.posts?.onPost((_, text) => heard.push(text))
+  to.mesh.posts.onPost((_, text) => heard.push(text))
 
   for (const text of ['first', 'second', 'third']) {
-    from.mesh.posts?.send(to.mesh.peerId, text)
+    from.mesh.posts.send(to.mesh.peerId, text)
     await vi.waitUntil(() => heard.includes(text), WAIT)
     await vi.waitUntil(() => !linksOf(from).includes(to.name), { ...WAIT, interval: 1 })
   }
@@ -113,9 +113,9 @@ it('an agent behind a firewall is asked to dial, and keeps that link', SLOW, asy
   })
   onTestFinished(() => firewall.mockRestore())
   const heard: string[] = []
-  to.mesh.posts?.onPost((_, text) => heard.push(text))
+  to.mesh.posts.onPost((_, text) => heard.push(text))
 
-  from.mesh.posts?.send(to.mesh.peerId, 'through the firewall')
+  from.mesh.posts.send(to.mesh.peerId, 'through the firewall')
 
   await vi.waitFor(() => expect(heard).toEqual(['through the firewall']), WAIT)
   expect(peers.flatMap((peer) => peer.of('peer_left'))).toEqual([])

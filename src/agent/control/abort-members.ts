@@ -3,6 +3,7 @@
 import { type CoreStatus, describeEnding, type PeerId, type Unreported } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { type AskedMesh, askPeers, type PeerRow } from './ask-peers.ts'
 import { isDecided } from './follow.ts'
 import { AgentStopper, hasStoppedAlone, type StopAnswer, stopPatienceMs } from './stop-agents.ts'
@@ -59,17 +60,15 @@ export async function askMembers(
   reason: string,
   onWaiting: (names: readonly string[]) => void = () => {},
 ): Promise<AbortOutcome> {
-  const abort = new MemberAbort(mesh, reason)
+  using over = new Scope()
+  const abort = new MemberAbort(mesh, reason, over.signal)
   const outcome = abort.run()
-  try {
-    // Busy peers may need longer than this to say who the members are.
-    let awaited: string[] = []
-    while (awaited.length === 0 && (await atMost(TELL_AFTER_MS, outcome)) === 'late') awaited = abort.awaited()
-    if (awaited.length > 0) onWaiting(awaited)
-    return await outcome
-  } finally {
-    abort.close()
-  }
+
+  // Busy peers may need longer than this to say who the members are.
+  let awaited: string[] = []
+  while (awaited.length === 0 && (await atMost(TELL_AFTER_MS, outcome)) === 'late') awaited = abort.awaited()
+  if (awaited.length > 0) onWaiting(awaited)
+  return await outcome
 }
 
 class MemberAbort {
@@ -77,6 +76,7 @@ class MemberAbort {
   readonly #reason: string
   readonly #stopper: AgentStopper
   readonly #answers = new Map<PeerId, StopAnswer>()
+  /** Resolves with the first answer that has the group's decision. */
   readonly #decided = Promise.withResolvers<void>()
   /** The status of a member of the running plan. Null until one has answered. */
   #running: CoreStatus | null = null
@@ -87,10 +87,10 @@ class MemberAbort {
   /** The peers that have told their status. */
   readonly #heard = new Set<PeerId>()
 
-  constructor(mesh: AskedMesh & Pick<Mesh, 'crowdedMs'>, reason: string) {
+  constructor(mesh: AskedMesh & Pick<Mesh, 'crowdedMs'>, reason: string, over: AbortSignal) {
     this.#mesh = mesh
     this.#reason = reason
-    this.#stopper = new AgentStopper(mesh)
+    this.#stopper = new AgentStopper(mesh, over)
   }
 
   async run(): Promise<AbortOutcome> {
@@ -130,10 +130,6 @@ class MemberAbort {
     return members.flatMap(({ peer, name }) => (isAwaited(peer) && !this.#answers.get(peer) ? name : []))
   }
 
-  close(): void {
-    this.#stopper.close()
-  }
-
   async #ask(peerId: PeerId, addrs: readonly string[]): Promise<StopAnswer> {
     const isHeard = this.#heard.has(peerId)
     // The plan may have ended on a peer that hasn't told its status. If the request names the plan, that peer says how.
@@ -146,7 +142,7 @@ class MemberAbort {
           ending: { code: 'stopped', by: 'abort', text: this.#reason },
           ...(uid !== undefined && { uid }),
         },
-        patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs?.()),
+        patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs()),
         mayAnswer: () => !isHeard && !this.#hasStopped(peerId),
         onDocument: (document) => {
           if (document.type === 'digest') this.#awaited = document.digest.waiting

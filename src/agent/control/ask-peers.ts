@@ -2,6 +2,7 @@
 
 import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
 import { compareNames } from '../../shared/names.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
 import { type ClientRequest, type NodeDocument, type PeerStatus, parseNodeDocument } from './client-protocol.ts'
 
 const ANSWER_TIMEOUT_MS = 3000
@@ -88,8 +89,6 @@ export async function askPeer<T>(
   signal: AbortSignal,
   read: (answer: NodeDocument) => T | null,
 ): Promise<T | null> {
-  const late = Promise.withResolvers<null>()
-  signal.addEventListener('abort', () => late.resolve(null), { once: true })
   const channel = await mesh.openClient(peerId, signal, addrs)
   const ask = async (): Promise<T | null> => {
     await channel.send(request)
@@ -102,15 +101,19 @@ export async function askPeer<T>(
   }
   try {
     // A paused peer doesn't close its side of the connection.
-    return await Promise.race([ask(), late.promise])
+    const answer = await untilAborted(signal, ask())
+    return answer === 'late' ? null : answer
   } finally {
     void channel.close().catch(() => {})
   }
 }
 
-/** Asks one peer for its status. Null if it doesn't answer within 3 s. */
-export async function askStatus(mesh: AskedMesh, peer: PeerInfo): Promise<PeerStatus | null> {
+/** Asks one peer for its status. Null if it doesn't answer in time. */
+export async function askStatus(
+  mesh: AskedMesh,
+  peer: Pick<PeerInfo, 'peerId' | 'addrs'>,
+  ms = ANSWER_TIMEOUT_MS,
+): Promise<PeerStatus | null> {
   const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
-  // Shown as "no answer".
-  return await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(ANSWER_TIMEOUT_MS), read).catch(() => null)
+  return await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(ms), read).catch(() => null)
 }

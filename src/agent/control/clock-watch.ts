@@ -3,6 +3,7 @@
 import type { RunSummary } from '../../criteria/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import type { ClockComparison } from '../../results/mod.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { type AskedMesh, agentsOf, askPeer } from './ask-peers.ts'
 import type { NodeDocument } from './client-protocol.ts'
 
@@ -104,16 +105,14 @@ export async function planAheadMs(mesh: AskedMesh, { stages }: Pick<RunSummary, 
   const compared = stages.flatMap(({ agents }) => agents).filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
   const offsets = new Map(compared.map(({ name, offsetMs }) => [name, offsetMs]))
   const peers = agentsOf(mesh).filter(({ name, connected }) => connected && offsets.has(name))
-  const done = new AbortController()
+  using done = new Scope()
 
   const ask = async (peer: PeerInfo): Promise<number> => {
     const measured = await compareClock(mesh, peer, done.signal)
     if (measured === null) throw new Error(`${peer.name} didn't tell its time`)
     return measured.offsetMs + (offsets.get(peer.name) as number)
   }
-  return await Promise.any(peers.slice(0, ASKED_MAX).map(ask))
-    .catch(() => null)
-    .finally(() => done.abort())
+  return await Promise.any(peers.slice(0, ASKED_MAX).map(ask)).catch(() => null)
 }
 
 /** Makes one round trip to an agent. Null if it doesn't answer in time. */

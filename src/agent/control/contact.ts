@@ -4,8 +4,7 @@
  */
 
 import type { PeerId } from '../../barrier/mod.ts'
-import { type AskedMesh, askPeer } from './ask-peers.ts'
-import type { NodeDocument } from './client-protocol.ts'
+import { type AskedMesh, askStatus } from './ask-peers.ts'
 
 /** Longer than the change to another peer, and shorter than the 15 s for which agents hold an iteration for a silent submitter. */
 const GAP_MS = 8000
@@ -38,11 +37,8 @@ export class Contact {
   async confirm(sequence: number): Promise<'yes' | 'no' | 'unknown'> {
     if (this.#peerId === null) return 'unknown'
     const peer = { peerId: this.#peerId, addrs: [] }
-    const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
     const askedAt = Date.now()
-    const status = await askPeer(this.#mesh, peer, { type: 'status' }, AbortSignal.timeout(ANSWER_MS), read).catch(
-      () => null,
-    )
+    const status = await askStatus(this.#mesh, peer, ANSWER_MS)
 
     // Without a leader, it can't know whether the others have gone on.
     if (status === null || status.core.leaderless !== null) return 'unknown'

@@ -4,10 +4,12 @@
  * quorum, counts only as long as no other peer knows more: then that peer is followed instead, from the last common decision.
  */
 
+import { addAbortListener } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { firstOf, type Member, majorityOf, type StopRequest, type SubmitOutcome } from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
@@ -137,7 +139,7 @@ class PlanFollower {
 
   async run(): Promise<FollowEnd> {
     const { abortPlan } = this.#options
-    const over = new AbortController()
+    using over = new Scope()
     const onAbort = (): void => {
       sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over.signal }).then(
         () => this.#tellAll(over.signal),
@@ -149,7 +151,6 @@ class PlanFollower {
     try {
       return await this.#run()
     } finally {
-      over.abort()
       this.#kept?.source.close()
     }
   }
@@ -190,8 +191,7 @@ class PlanFollower {
   async #tellAll(over: AbortSignal): Promise<void> {
     const { mesh, plan, abortPlan } = this.#options
     const request = { type: 'abort', ending: abortPlan.reason as StopRequest, submission: plan.submission } as const
-    const stopper = new AgentStopper(mesh)
-    over.addEventListener('abort', () => stopper.close())
+    const stopper = new AgentStopper(mesh, over)
 
     const tell = async (peer: PeerInfo): Promise<void> => {
       const onDocument = (document: NodeDocument): void => {
@@ -278,7 +278,7 @@ class PlanFollower {
   }
 
   #crowdedMs(): number {
-    return Math.min(SILENT_MAX_MS / 2, this.#options.mesh.crowdedMs?.() ?? 0)
+    return Math.min(SILENT_MAX_MS / 2, this.#options.mesh.crowdedMs())
   }
 
   /**
@@ -541,23 +541,19 @@ async function firstWord(
   after: number,
   signal: AbortSignal,
 ): Promise<'more' | 'running' | 'nothing' | 'never'> {
-  const stop = () => backlog.stop()
   if (signal.aborted) return 'nothing'
-  signal.addEventListener('abort', stop)
+  using _stopListener = addAbortListener(signal, () => backlog.stop())
+
   let isRunning = false
-  try {
-    for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
-      if (next.type === 'finished') return 'never'
-      if (next.type === 'alive') isRunning = true
-      if (next.type !== 'decision' || next.decision.sequence <= after) continue
-      if (next.unilateral) return 'never'
-      backlog.putBack(next)
-      return 'more'
-    }
-    return isRunning ? 'running' : 'nothing'
-  } finally {
-    signal.removeEventListener('abort', stop)
+  for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
+    if (next.type === 'finished') return 'never'
+    if (next.type === 'alive') isRunning = true
+    if (next.type !== 'decision' || next.decision.sequence <= after) continue
+    if (next.unilateral) return 'never'
+    backlog.putBack(next)
+    return 'more'
   }
+  return isRunning ? 'running' : 'nothing'
 }
 
 /**

@@ -28,7 +28,7 @@ export function gatheringOf(
   const missing = wanted.kind === 'names' ? wanted.names.filter((name) => !present.includes(name)) : []
   const more = wanted.kind === 'count' ? Math.max(0, wanted.count - present.length) : 0
 
-  const [problem] = mesh.networkProblems?.() ?? []
+  const [problem] = mesh.networkProblems()
   if (problem === undefined) return { present, missing, more }
   const [self] = mesh.peers()
   return { present, missing, more, problem: `${self?.name} reports: ${problem}` }

@@ -2,6 +2,7 @@
 
 import type { Decision } from '../../barrier/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { type AskedMesh, askPeer } from './ask-peers.ts'
 import type { ClientRequest, NodeDocument } from './client-protocol.ts'
 
@@ -67,13 +68,10 @@ async function askWhileReleasing<Type extends NodeDocument['type']>(
   request: ClientRequest,
   type: Type,
 ): Promise<Answer<Type> | null> {
-  const silence = new AbortController()
-  const timer = setTimeout(() => silence.abort(), WRITTEN_MS)
+  using silence = new Scope().limit(WRITTEN_MS)
   const read = (answer: NodeDocument): Answer<Type> | null => {
-    if (answer.type === 'releasing') timer.refresh()
+    if (answer.type === 'releasing') silence.limit(WRITTEN_MS)
     return answer.type === type ? (answer as Answer<Type>) : null
   }
-  const answer = await askPeer(mesh, peer, request, silence.signal, read).catch(() => null)
-  clearTimeout(timer)
-  return answer
+  return await askPeer(mesh, peer, request, silence.signal, read).catch(() => null)
 }

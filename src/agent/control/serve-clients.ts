@@ -5,7 +5,7 @@ import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
 import { toPlanSpec } from '../../plan/mod.ts'
 import { startSpreadErrorOf, startSpreadOf } from '../../results/figures/start-spread.ts'
 import { withNote } from '../../results/mod.ts'
-import { atMost } from '../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { now } from '../../shared/system/clock.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
@@ -108,7 +108,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
         return await abort(channel, request.ending, options)
       return await abortOwn(channel, request, options)
     case 'written':
-      return await tellClosing(channel, () => options.untilWritten(request.submission), documents.next())
+      return await tellClosing(channel, () => options.untilWritten(request.submission), hangUpOf(documents))
     case 'left_by':
       return await tellLeft(channel, askMembers(options.mesh, request.submission, new Set(request.peers)))
     case 'ended':
@@ -117,7 +117,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
     case 'commands':
       return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
     case 'try_paths':
-      return await sendLast(channel, { type: 'paths', trials: (await options.mesh.tryPaths?.(request.peers)) ?? [] })
+      return await sendLast(channel, { type: 'paths', trials: await options.mesh.tryPaths(request.peers) })
     case 'editions':
       return await sendLast(channel, { type: 'editions', editions: options.feed.editionsOf(request) })
     case 'clock': {
@@ -214,7 +214,7 @@ async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }
 
 function noteEnded(mesh: Mesh, peer: string, msAgo: number | undefined): void {
   const member = mesh.status().members.find((one) => one.peer === peer)
-  if (member !== undefined) mesh.noteEvidence?.(member, { kind: 'gone', msAgo })
+  if (member !== undefined) mesh.noteEvidence(member, { kind: 'gone', msAgo })
 }
 
 /** Aborts only the plan that the request names. Also says how that plan has ended, if it is over here. */
@@ -234,7 +234,7 @@ async function abortOwn(
 export function peerStatus({ mesh, feed, turnedAway, version, runtime }: ServeOptions): PeerStatus {
   const record = feed.latest
   const own = feed.progressOf(mesh.peerId)
-  const unreached = mesh.unreached?.().slice(0, UNREACHED_MAX) ?? []
+  const unreached = mesh.unreached().slice(0, UNREACHED_MAX)
   const refused = turnedAway?.recent() ?? []
   const core = mesh.status()
   // The command asks every agent, so a list of all from each would grow with the square of their number.
@@ -275,15 +275,23 @@ async function refuse(channel: ClientChannel, code: string, message: string): Pr
   await sendLast(channel, { type: 'error', code, message, exit: code === 'BUSY' ? 4 : 2 })
 }
 
-/** Sends the agent's news until its plan has ended. `hungUp`: the client may give up first. */
+/** Returns a signal that fires when a client that has nothing more to say closes its stream. */
+function hangUpOf(documents: AsyncIterator<unknown>): AbortSignal {
+  const hungUp = new AbortController()
+  const abort = (): void => hungUp.abort()
+  documents.next().then(abort, abort)
+  return hungUp.signal
+}
+
+/** Sends the agent's news until its plan has ended, or the client gives up. */
 async function tellClosing(
   channel: ClientChannel,
   next: () => Promise<Closing | null>,
-  hungUp: Promise<unknown>,
+  hungUp: AbortSignal,
 ): Promise<void> {
   for (;;) {
-    const closing = await Promise.race([next(), hungUp.then(() => null)])
-    if (closing === null) return await channel.close()
+    const closing = await untilAborted(hungUp, next())
+    if (closing === 'late' || closing === null) return await channel.close()
     if (closing.type === 'written') return await sendLast(channel, closing)
     await send(channel, closing)
   }

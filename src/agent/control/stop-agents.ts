@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { abortWaitMs, type PeerId } from '../../barrier/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { type AskedMesh, askPeer } from './ask-peers.ts'
 import type { ClientRequest, NodeDocument } from './client-protocol.ts'
 
@@ -37,10 +38,12 @@ export interface StopOrder {
 export class AgentStopper {
   readonly #mesh: AskedMesh
   readonly #asked = new Map<PeerId, Promise<StopAnswer>>()
-  readonly #closing = new AbortController()
+  readonly #over: AbortSignal
 
-  constructor(mesh: AskedMesh) {
+  /** `over` ends all waits. */
+  constructor(mesh: AskedMesh, over: AbortSignal) {
     this.#mesh = mesh
+    this.#over = over
   }
 
   /** Asks each agent once, and resolves when the plan has ended there. */
@@ -48,18 +51,12 @@ export class AgentStopper {
     return this.#asked.getOrInsertComputed(peer.peerId, () => this.#ask(peer, order))
   }
 
-  /** Ends the waits. */
-  close(): void {
-    this.#closing.abort()
-  }
-
   async #ask(
     peer: Pick<PeerInfo, 'peerId' | 'addrs'>,
     { request, patienceMs, mayAnswer, onDocument }: StopOrder,
   ): Promise<StopAnswer> {
-    const late = new AbortController()
-    const timer = setTimeout(() => late.abort(), patienceMs)
-    const signal = AbortSignal.any([this.#closing.signal, late.signal])
+    using patience = new Scope().limit(patienceMs)
+    const signal = AbortSignal.any([this.#over, patience.signal])
     const read = (document: NodeDocument): StopAnswer => {
       const answer = answerIn(document)
       if (answer === null) onDocument?.(document)
@@ -73,7 +70,6 @@ export class AgentStopper {
       if (signal.aborted) break
       answer = await askOnce()
     }
-    clearTimeout(timer)
     return answer
   }
 }

@@ -19,7 +19,7 @@ export async function notePredecessors(
   { plan }: StartDecision,
 ): Promise<void> {
   const owners = await ownersIn(out, { planId: plan.uid, agent: mesh.name }).catch(() => [])
-  for (const { process } of owners) if (process !== undefined) mesh.noteEvidence?.(process, { kind: 'folder' })
+  for (const { process } of owners) if (process !== undefined) mesh.noteEvidence(process, { kind: 'folder' })
 }
 
 /**

@@ -235,7 +235,7 @@ function parentOf(mesh: Mesh): Parent {
 
   const parent = listenToParent({
     hasPlan: () => hasStarted || isReturning || mesh.status().plan !== null,
-    abortMs: () => abortWaitMs(mesh.status().members.length, mesh.crowdedMs?.()),
+    abortMs: () => abortWaitMs(mesh.status().members.length, mesh.crowdedMs()),
   })
   addAbortListener(parent.killed, () => {
     const text: string | null = parent.killed.reason

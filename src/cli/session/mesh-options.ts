@@ -87,7 +87,7 @@ export async function joinAsClient(
   if (flags.isStarting !== undefined) await whileStarting(mesh, flags.isStarting, stop)
 
   let isFound = await waitForAgent(mesh, wait, stop)
-  const isBusy = !isFound && busyPeerMs > 0 && mesh.awaitsBusyPeer?.() === true
+  const isBusy = !isFound && busyPeerMs > 0 && mesh.awaitsBusyPeer()
   if (isBusy) {
     if (isNamed) say(`No peer has answered yet, but one may only be busy. Waiting up to ${busyPeerMs / 1000} s more.`)
     isFound = await waitForAgent(mesh, busyPeerMs, stop)

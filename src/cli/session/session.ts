@@ -219,7 +219,7 @@ class Session {
 
   async #tellAwaited(): Promise<void> {
     const names = (await atMost(TELL_AWAITED_MS, this.#isOver.promise)) === 'late' ? this.#notStopped() : []
-    const crowdedMs = this.#options.mesh.crowdedMs?.()
+    const crowdedMs = this.#options.mesh.crowdedMs()
     if (names.length > 0) this.#display.print(describeAwaitedStop(names, this.#view.agents.length, crowdedMs))
   }
 

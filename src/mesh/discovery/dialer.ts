@@ -1,22 +1,15 @@
 /** Connects to peers, and finds out whether a lost one is still there. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Connection } from '@libp2p/interface'
+import type { Connection, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
-import { limits } from '../limits.ts'
-import type { PeerRecord } from '../links/peer-records.ts'
+import { limits, protocols } from '../limits.ts'
+import type { PeerRecord } from '../links/peer-record.ts'
+import type { PeersEvents, Shared } from '../links/peers-types.ts'
 import { listeningAt, type Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
 import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
-import {
-  isRefusal,
-  isSilence,
-  isTakenOver,
-  NO_HANDSHAKE,
-  type Unreached,
-  UnreachedError,
-  whyUnreached,
-} from './dial-errors.ts'
+import { isRefusal, isSilence, isTakenOver, NO_HANDSHAKE, UnreachedError, whyUnreached } from './dial-errors.ts'
 import { firstOpen, knock } from './knock.ts'
 import { isAlive } from './rendezvous.ts'
 
@@ -27,15 +20,6 @@ export interface DialerActs {
   onFailed(record: PeerRecord): void
   /** Asks the peer, through others, to dial this one. False if nobody can pass that on. */
   call(record: PeerRecord): boolean
-  /** Its addresses refuse connections. `isProven`: its process is gone, so the cause isn't a firewall. */
-  onUnreachable(peer: string, isProven: boolean): void
-  /** The first dial to a peer that others have named has failed. */
-  onUnreached(record: PeerRecord, address: string, why: Unreached): void
-}
-
-export interface DialerParts {
-  readonly node: Node
-  readonly book: AddressBook
 }
 
 /**
@@ -45,25 +29,23 @@ export interface DialerParts {
 export class Dialer {
   readonly #node: Node
   readonly #book: AddressBook
-  /** Dials at once, without waiting for the other side to do so. */
-  readonly #isEager: boolean
+  readonly #isAgent: boolean
+  readonly #events: PeersEvents
+  readonly #closing: AbortSignal
   readonly #acts: DialerActs
   /** Peers that wait to be dialled, and how many are being dialled. One of this host counts several times. */
   readonly #waiting: PeerRecord[] = []
   #dials = 0
   /** Connections that both sides have agreed to close. */
   readonly parted = new WeakSet<Connection>()
-  #closed = false
 
-  constructor({ node, book }: DialerParts, isEager: boolean, acts: DialerActs) {
+  constructor({ node, book, isAgent, events, closing }: Shared, acts: DialerActs) {
     this.#node = node
     this.#book = book
-    this.#isEager = isEager
+    this.#isAgent = isAgent
+    this.#events = events
+    this.#closing = closing
     this.#acts = acts
-  }
-
-  close(): void {
-    this.#closed = true
   }
 
   /**
@@ -80,10 +62,10 @@ export class Dialer {
   }
 
   /** Where to dial a peer, the best address first. Another host's loopback and container bridges lead back to this host. */
-  targets({ addrs, near }: PeerRecord, isWanted: (address: string) => boolean = () => true): string[] {
-    const outside = near ? [] : addrs.filter((address) => !isLoopback(address))
+  targets({ addrs, isNear }: PeerRecord, isWanted: (address: string) => boolean = () => true): string[] {
+    const outside = isNear ? [] : addrs.filter((address) => !isLoopback(address))
     const usable = (outside.length === 0 ? addrs : outside).filter(isWanted)
-    if (near || usable.length === 0) return usable
+    if (isNear || usable.length === 0) return usable
 
     const own = listeningAt(this.#node).map(withoutPeer)
     return usable.filter((address) => !own.includes(withoutPeer(address))).sort((a, b) => this.#book.compare(a, b))
@@ -103,9 +85,10 @@ export class Dialer {
    * same time.
    */
   dialSoon(record: PeerRecord, isOneSided = false): void {
-    if (this.#closed || record.dialing || record.guard.banned || this.isConnected(record)) return
-    record.dialing = true
-    const isFirst = isOneSided || this.#isEager || this.goesFirst(record)
+    if (this.#closing.aborted || record.isTrying('dial') || record.guard.banned || this.isConnected(record)) return
+    record.begin('dial')
+    // Nobody dials a client.
+    const isFirst = isOneSided || !this.#isAgent || this.goesFirst(record)
     const queue = (): void => {
       this.#waiting.push(record)
       this.#dialWaiting()
@@ -113,11 +96,13 @@ export class Dialer {
     setTimeout(queue, isFirst ? 0 : limits.dialCourtesyMs)
   }
 
-  /** Drops the dials to present peers that still wait for their turn, and the messages that they were for. */
+  /** Drops the dials to present peers that still wait for their turn, and their messages. Only a leader must connect to everybody. */
   dropWaiting(): void {
     for (const record of this.#waiting.splice(0)) {
-      if (!record.present) this.#waiting.push(record)
-      else Object.assign(record, { dialing: false, unsent: undefined })
+      if (record.isPresent) {
+        record.end('dial')
+        record.takeUnsent()
+      } else this.#waiting.push(record)
     }
   }
 
@@ -144,20 +129,31 @@ export class Dialer {
     }
   }
 
-  /** Returns a connection to a peer, a new one if needed. Throws if nobody answers at its addresses. */
-  async connect(record: PeerRecord, signal: AbortSignal): Promise<Connection> {
-    return this.openTo(record) ?? (await this.#open(record, { signal }))
-  }
+  /** Opens a stream for one request of a client. Throws if nobody answers at the peer's addresses. */
+  async openRequest(record: PeerRecord, signal: AbortSignal): Promise<Stream> {
+    const old = this.openTo(record)
+    if (old === undefined || record.addrs.length === 0) {
+      const connection = old ?? (await this.#open(record, { signal }))
+      return await connection.newStream(protocols.client, { signal })
+    }
+    try {
+      const soon = AbortSignal.any([signal, AbortSignal.timeout(limits.requestOpenMs)])
+      return await old.newStream(protocols.client, { signal: soon })
+    } catch (error) {
+      if (signal.aborted) throw error
+    }
 
-  /** A new connection to a peer, beside the old ones. Throws if nobody answers at its addresses. */
-  async connectBeside(record: PeerRecord, signal: AbortSignal): Promise<Connection> {
-    return await this.#open(record, { signal, force: true })
+    // After an outage TCP may take a minute to use an old connection again.
+    const fresh = await this.#open(record, { signal, force: true })
+    const stream = await fresh.newStream(protocols.client, { signal })
+    if (old !== fresh) old.abort(new Error('it did not answer, and a new connection did'))
+    return stream
   }
 
   /** Opens a new connection beside the old ones. Returns `gone` if the peer's host refuses it, and `silent` if it doesn't answer. */
   async connectAgain(record: PeerRecord): Promise<Connection | 'gone' | 'silent'> {
     try {
-      return await this.connectBeside(record, patience(record, limits.dialMs))
+      return await this.#open(record, { signal: patience(record, limits.dialMs), force: true })
     } catch (error) {
       return isRefusal(error) ? 'gone' : 'silent'
     }
@@ -173,11 +169,17 @@ export class Dialer {
     return await this.#node.dial(multiaddr(withPeer(address, peer)), { signal, force: true })
   }
 
-  /** Tries a new connection to find out whether a peer is there, even if old ones look open. */
+  /** Tries a new connection to find out whether a peer is there, even if old ones look open. Reports a process that has surely ended. */
   async reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
+    const found = await this.#reach(record)
+    if (hasEnded(record) && record.info !== undefined && !this.#closing.aborted) this.#events.onEnded(record.info)
+    return found
+  }
+
+  async #reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
     if (hasEnded(record)) return 'gone'
     try {
-      await this.#open(record, { signal: patience(record, limits.dialMs), force: record.up })
+      await this.#open(record, { signal: patience(record, limits.dialMs), force: record.isUp })
       return 'there'
     } catch (error) {
       if (!record.isHere) this.#acts.call(record)
@@ -193,13 +195,18 @@ export class Dialer {
   async probe(record: PeerRecord): Promise<void> {
     if (record.addrs.length === 0) return
     const signal = AbortSignal.timeout(limits.probeMs)
-    for (let waitMs: number = limits.probeAgainMs; !record.up && !signal.aborted && !this.#closed; waitMs *= 2) {
+    for (
+      let waitMs: number = limits.probeAgainMs;
+      !record.isUp && !signal.aborted && !this.#closing.aborted;
+      waitMs *= 2
+    ) {
       const found = await this.#lookFor(record, waitMs >= limits.probeDialMs, signal)
       if (found !== null) {
-        if (!this.#closed && !record.mayHaveFirewall) this.#acts.onUnreachable(record.peer, found === 'ended')
+        if (!this.#closing.aborted && !record.mayHaveFirewall)
+          this.#events.onUnreachable(record.peer, found === 'ended')
         return
       }
-      if (!record.up) await sleep(waitMs, undefined, { ref: false })
+      if (!record.isUp) await sleep(waitMs, undefined, { ref: false })
     }
   }
 
@@ -232,7 +239,7 @@ export class Dialer {
     const options = isParting ? { ...given, force: true } : given
     const toMultiaddr = (address: string) => multiaddr(withPeer(address, record.peer))
     const all = this.targets(record)
-    if (record.near || all.length < 2) return await this.#node.dial(all.map(toMultiaddr), options)
+    if (record.isNear || all.length < 2) return await this.#node.dial(all.map(toMultiaddr), options)
 
     const errors = new Map<string, unknown>()
     const onFailure = (address: string, error: unknown): void => {
@@ -250,7 +257,7 @@ export class Dialer {
       try {
         return await this.#node.dial(toMultiaddr(address), options)
       } catch (error) {
-        if (options.signal.aborted || this.#closed) throw error
+        if (options.signal.aborted || this.#closing.aborted) throw error
         errors.set(address, error)
       }
     }
@@ -267,7 +274,7 @@ export class Dialer {
       const next = this.#waiting.shift()
       if (next === undefined) return
 
-      const count = next.near ? limits.dialsMax / limits.nearDialsMax : 1
+      const count = next.isNear ? limits.dialsMax / limits.nearDialsMax : 1
       this.#dials += count
       // Suspended peers must not hold up the others.
       void Promise.race([this.#dial(next), sleep(limits.dialMs, undefined, { ref: false })]).then(() => {
@@ -281,13 +288,13 @@ export class Dialer {
     // It may still be starting, or all peers of a large run dial it at once. A host that is down fails much sooner.
     const signal = patience(record, limits.patientDialMs)
     try {
-      if (this.#closed || this.isConnected(record)) return
+      if (this.#closing.aborted || this.isConnected(record)) return
       if (hasEnded(record)) return this.#acts.onFailed(record)
       await this.#open(record, { signal })
     } catch (error) {
       await this.#afterFailure(record, error, signal.aborted)
     } finally {
-      record.dialing = false
+      record.end('dial')
     }
   }
 
@@ -295,8 +302,8 @@ export class Dialer {
   async #afterFailure(record: PeerRecord, error: unknown, isSlow: boolean): Promise<void> {
     const isRefused = isRefusal(error)
     // A process that is only too busy to answer is still there.
-    if (record.present && !isRefused && (isSlow || record.near)) return
-    if (record.present && this.#acts.call(record)) await sleep(limits.callBackMs, undefined, { ref: false })
+    if (record.isPresent && !isRefused && (isSlow || record.isNear)) return
+    if (record.isPresent && this.#acts.call(record)) await sleep(limits.callBackMs, undefined, { ref: false })
 
     if (!isRefused && !isSlow) this.#tellUnreached(record, error)
     if (!isRefused || record.mayHaveFirewall) record.tending.seek()
@@ -305,11 +312,11 @@ export class Dialer {
 
   #tellUnreached(record: PeerRecord, error: unknown): void {
     const isFirstFailure = !record.hasGreeted && record.tending.search === undefined
-    if (!isFirstFailure || this.#closed || record.near || this.isConnected(record)) return
+    if (!isFirstFailure || this.#closing.aborted || record.isNear || this.isConnected(record)) return
 
     const [best] = this.targets(record)
     const why = whyUnreached(error instanceof AggregateError ? error.errors[0] : error)
-    if (best !== undefined) this.#acts.onUnreached(record, best, why)
+    if (best !== undefined) this.#events.onUnreached(best, why, record.info?.name)
   }
 }
 
@@ -317,8 +324,8 @@ export class Dialer {
  * Tells whether the peer is a process of this host that no longer runs. This needs no connection, and can't time out while the host is
  * busy.
  */
-export function hasEnded({ near, pid }: PeerRecord): boolean {
-  return near && pid !== undefined && !isAlive(pid)
+export function hasEnded({ pid }: PeerRecord): boolean {
+  return pid !== undefined && !isAlive(pid)
 }
 
 /** Long enough for the best address to stay silent, and for a handshake at another one. */

@@ -5,11 +5,11 @@
  * What others say can add a peer, but never takes one away or brings one back: this peer then looks for itself.
  */
 
-import { setMaxListeners } from 'node:events'
 import { barrierLimits } from '../../barrier/mod.ts'
 import { limits } from '../limits.ts'
-import type { PeerRecord, Records } from '../links/peer-records.ts'
-import { checkIntroduced, type Identity, type Introduced, type Introduction } from '../messages/wire.ts'
+import type { PeerRecord } from '../links/peer-record.ts'
+import type { Shared } from '../links/peers-types.ts'
+import { checkIntroduced, type Introduced, type Introduction } from '../messages/wire.ts'
 import { echoKey, tryEcho } from '../transport/echo.ts'
 import type { PeerInfo } from '../types.ts'
 import { isSameAddress, withPeer } from './addresses.ts'
@@ -17,20 +17,10 @@ import { LARGE_PACKETS_LOST } from './dial-errors.ts'
 import { type Dialer, hasEnded } from './dialer.ts'
 import type { Entry } from './rendezvous.ts'
 
-export interface DirectoryParts {
-  readonly peerId: string
-  readonly self: Identity
-  readonly secret: Uint8Array
-  readonly records: Records
-  readonly dialer: Dialer
-}
-
 export interface DirectoryEvents {
   /** It is present now. `teller`: the peer that has said so. */
   onPresent(record: PeerRecord, info: PeerInfo, teller?: string): void
-  onLost(record: PeerRecord, teller?: string): void
-  /** Another peer named one that is new here: it may be on this host. */
-  onHearsay(peer: string): void
+  onLost(record: PeerRecord, teller: string): void
 }
 
 /**
@@ -38,26 +28,20 @@ export interface DirectoryEvents {
  * only notes them as present.
  */
 export class Directory {
-  readonly #parts: DirectoryParts
+  readonly #parts: Shared & { readonly dialer: Dialer; readonly peerId: string }
   readonly #events: DirectoryEvents
   readonly #checking = new Set<PeerRecord>()
-  readonly #closing = new AbortController()
   /** The other agents that are linked or present. */
   readonly agents = new Set<string>()
 
-  constructor(parts: DirectoryParts, events: DirectoryEvents) {
-    this.#parts = parts
+  constructor(shared: Shared, dialer: Dialer, events: DirectoryEvents) {
+    this.#parts = { ...shared, dialer, peerId: shared.node.peerId.toString() }
     this.#events = events
-    setMaxListeners(0, this.#closing.signal)
-  }
-
-  close(): void {
-    this.#closing.abort()
   }
 
   /** Tells whether the run has too many agents to link them all to each other. `more`: agents that will be here in a moment. */
   isLarge(more = 0): boolean {
-    return this.agents.size + more + Number(this.#parts.self.role === 'agent') > barrierLimits.smallRunMax
+    return this.agents.size + more + Number(this.#parts.isAgent) > barrierLimits.smallRunMax
   }
 
   /** Returns the factor for the mesh's timers. Above 256 agents, they grow as the heartbeats do. */
@@ -84,19 +68,19 @@ export class Directory {
   formerAddresses(peer: string): string[] {
     const { records, dialer } = this.#parts
     const record = records.get(peer)
-    return record === undefined || record.near || record.guard.banned ? [] : dialer.targets(record)
+    return record === undefined || record.isNear || record.guard.banned ? [] : dialer.targets(record)
   }
 
   /** True while an unknown peer is being dialled, or is connected but hasn't said hello. */
   isConnecting(onlyNear = false): boolean {
-    const unmet = this.unmet().filter(({ near }) => near || !onlyNear)
-    return unmet.some((record) => record.dialing || this.#parts.dialer.isConnected(record))
+    const unmet = this.unmet().filter(({ isNear }) => isNear || !onlyNear)
+    return unmet.some((record) => record.isTrying('dial') || this.#parts.dialer.isConnected(record))
   }
 
   /** Connects to a peer of which only the addresses are known. */
   meet(peer: string, addrs: readonly string[]): void {
     const record = this.#recordOf(peer, addrs)
-    if (record !== undefined && !record.present) this.#parts.dialer.dialSoon(record)
+    if (record !== undefined && !record.isPresent) this.#parts.dialer.dialSoon(record)
   }
 
   /**
@@ -113,11 +97,10 @@ export class Directory {
     const record = this.#recordOf(peer, addrs)
     if (record === undefined) return
 
-    const { self } = this.#parts
-    record.near = wire === self.wire && run === self.run && role === 'agent'
-    record.pid = pid
+    const { identity: self } = this.#parts
+    if (wire === self.wire && run === self.run && role === 'agent') record.pid = pid
     const isLarge = count > barrierLimits.smallRunMax || this.isLarge()
-    if (isLarge && record.near && isNew(record)) this.#notePresent(record, identity)
+    if (isLarge && record.isNear && isNew(record)) this.#notePresent(record, identity)
     else this.meet(peer, addrs)
   }
 
@@ -138,13 +121,13 @@ export class Directory {
     }
     for (const peer of lost) {
       const record = records.get(peer)
-      if (record?.present) void this.#check(record, teller)
+      if (record?.isPresent) void this.#check(record, teller)
     }
     return undefined
   }
 
   #hearOf({ peer, addrs, ...identity }: Introduced, teller: string, isLarge: boolean): void {
-    const { records, dialer, self } = this.#parts
+    const { records, dialer, isAgent } = this.#parts
     const isUnknown = records.get(peer) === undefined
     const record = this.#recordOf(
       peer,
@@ -152,17 +135,17 @@ export class Directory {
     )
     if (record === undefined) return
     // Once is enough: the folder of this host is also read regularly.
-    if (isUnknown) this.#events.onHearsay(peer)
+    if (isUnknown) this.#parts.events.onHearsay(peer)
     if (record.isHere) return
 
     // A client has questions for every agent, and often a route to only some of them.
-    if (!isLarge || self.role === 'client') dialer.dialSoon(record)
+    if (!isLarge || !isAgent) dialer.dialSoon(record)
     else if (record.info === undefined) this.#notePresent(record, identity, teller)
     else void this.#check(record, teller)
   }
 
   #recordOf(peer: string, addrs: readonly string[]): PeerRecord | undefined {
-    if (this.#closing.signal.aborted || peer === this.#parts.peerId) return undefined
+    if (this.#parts.closing.aborted || peer === this.#parts.peerId) return undefined
     const record = this.#parts.records.ofHearsay(peer)
     // What a peer says about itself counts more than what others say.
     if (record !== undefined && record.info === undefined && addrs.length > 0) {
@@ -174,27 +157,27 @@ export class Directory {
   #notePresent(record: PeerRecord, identity: Omit<Introduced, 'peer' | 'addrs'>, teller?: string): void {
     const { name, incarnation, version, runtime } = identity
     const { peer: peerId, addrs } = record
-    record.info = { peerId, name, incarnation, role: 'agent', version, runtime, addrs, connected: true }
-    this.#events.onPresent(record, record.info, teller)
+    const info: PeerInfo = { peerId, name, incarnation, role: 'agent', version, runtime, addrs, connected: true }
+    this.#events.onPresent(record, info, teller)
   }
 
   #dialledStrangers(): number {
-    return this.unmet().filter(({ dialing }) => dialing).length
+    return this.unmet().filter((record) => record.isTrying('dial')).length
   }
 
   /** Another peer thinks otherwise about this one than we do. */
   async #check(record: PeerRecord, teller: string): Promise<void> {
     if (this.#checking.has(record)) return
-    const wasPresent = record.present
+    const wasPresent = record.isPresent
     this.#checking.add(record)
     const isThere = await this.#answers(record)
     this.#checking.delete(record)
 
-    const { up, present, info } = record
-    if (this.#closing.signal.aborted || up || present !== wasPresent || info === undefined) return
-    if (present && isThere === false) this.#events.onLost(record, teller)
-    if (!present && isThere === true) this.#events.onPresent(record, info, teller)
-    if (!present && isThere !== true) record.tending.seek()
+    const { isUp, isPresent, info } = record
+    if (this.#parts.closing.aborted || isUp || isPresent !== wasPresent || info === undefined) return
+    if (isPresent && isThere === false) this.#events.onLost(record, teller)
+    if (!isPresent && isThere === true) this.#events.onPresent(record, info, teller)
+    if (!isPresent && isThere !== true) record.tending.seek()
   }
 
   /** An echo needs no handshake, and only that very process answers it. Undefined if it may be too busy. */
@@ -202,7 +185,7 @@ export class Directory {
     if (hasEnded(record)) return false
     const { dialer, secret } = this.#parts
     const key = echoKey(secret, record.peer)
-    const trials = dialer.targets(record).map((address) => tryEcho(address, key, this.#closing.signal))
+    const trials = dialer.targets(record).map((address) => tryEcho(address, key, this.#parts.closing))
     const echoes = await Promise.all(trials)
 
     if (echoes.includes('passed') || echoes.includes(LARGE_PACKETS_LOST)) return true
@@ -210,6 +193,6 @@ export class Directory {
   }
 }
 
-function isNew({ info, dialing }: PeerRecord): boolean {
-  return info === undefined && !dialing
+function isNew(record: PeerRecord): boolean {
+  return record.info === undefined && !record.isTrying('dial')
 }

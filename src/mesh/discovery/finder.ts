@@ -113,7 +113,7 @@ export class Finder {
     })
     const addrs = this.#peers.where.own().slice(0, limits.addressesMax)
     try {
-      const own = { peer: peerId, addrs, who: this.#peers.identity(), seal: sealOf(this.#secret, peerId) }
+      const own = { peer: peerId, addrs, who: this.#peers.identity, seal: sealOf(this.#secret, peerId) }
       await this.#rendezvous.open(role === 'agent' ? own : null)
     } catch (error) {
       const message =
@@ -153,8 +153,8 @@ export class Finder {
     const events = {
       // A handshake that hangs keeps a group from being founded.
       dial: (address: string, onSlow: (error: Error) => void) =>
-        this.#peers.join(address, this.#options.group === undefined ? onSlow : undefined),
-      isConnected: (peer: string) => this.#peers.isHere(peer),
+        this.#peers.dialer.join(address, this.#options.group === undefined ? onSlow : undefined),
+      isConnected: (peer: string) => this.#peers.records.get(peer)?.isHere === true,
       hasAgentAt: (address: string) => this.#peers.directory.hasAgentAt(address),
       isOwn: (address: string) => this.#peers.where.isOwn(address),
       onNamed: (address: string) => this.#book.named.add(address),

@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { atMost } from '../../shared/system/at-most.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { limits } from '../limits.ts'
 import { endpointOf, hostAndPortOf } from './addresses.ts'
 import { isRefusal, NoAnswerError } from './dial-errors.ts'
@@ -27,7 +28,7 @@ export async function knock(
 ): Promise<Knock> {
   if (addresses.length === 0 || addresses.some((address) => endpointOf(address) === undefined)) return 'unknown'
 
-  const over = new AbortController()
+  using over = new Scope()
   const errors: unknown[] = []
   const knockAt = async (address: string): Promise<Socket> => {
     if (unproven.includes(address)) return await openSocket(address, limits.headStartMs, over.signal)
@@ -42,8 +43,6 @@ export async function knock(
     return 'open'
   } catch {
     return isRefusal(new AggregateError(errors)) ? 'refused' : 'unknown'
-  } finally {
-    over.abort()
   }
 }
 
@@ -57,7 +56,7 @@ export async function firstOpen(
   onFailure: (address: string, error: unknown) => void,
 ): Promise<string | undefined> {
   if (best === undefined) return undefined
-  const over = new AbortController()
+  using over = new Scope()
   const knockAt = async (address: string): Promise<string> => {
     try {
       await openSocket(address, limits.connectMs, over.signal)
@@ -68,13 +67,9 @@ export async function firstOpen(
     }
   }
 
-  try {
-    const first = knockAt(best)
-    if ((await atMost(headStartMs, first).catch(() => undefined)) === best) return best
-    return await Promise.any([first, ...others.map(knockAt)]).catch(() => undefined)
-  } finally {
-    over.abort()
-  }
+  const first = knockAt(best)
+  if ((await atMost(headStartMs, first).catch(() => undefined)) === best) return best
+  return await Promise.any([first, ...others.map(knockAt)]).catch(() => undefined)
 }
 
 /** Opens a plain TCP connection that lasts until `signal` is aborted. Rejects with the system's error, or with NoAnswerError. */

@@ -207,7 +207,7 @@ class Membership implements Group {
   }
 
   #networkProblems(): string[] {
-    const unreached = this.#mesh.unreached?.() ?? []
+    const unreached = this.#mesh.unreached()
     const problems = unreached
       .slice(0, FAILURES_MAX)
       .map(({ address, reason, kind }) =>

@@ -19,7 +19,7 @@ export interface InboundEvents {
   onDocument(document: unknown, at: number, bytes: number): void
   onBytes(): void
   /** All that has come by `at` is read, except `held` bytes of an unfinished frame. */
-  onRead?(held: number, at: number): void
+  onRead(held: number, at: number): void
   /** It runs on this host, where it may lack CPU time. */
   isNear(): boolean
   /** It is in this peer's group. Each of its meetings waits for this peer, which slows it down, so its rate isn't limited. */
@@ -103,7 +103,7 @@ export class Inbound {
         this.#onBody(body, at)
         if (this.#ended) return
       }
-      this.#events.onRead?.(this.held, at)
+      this.#events.onRead(this.held, at)
       if (this.held > carefreeBytes && this.#events.heldByAll() > limits.unfinishedBytesMax) {
         this.#refuse('frame', `unfinished frames of at most ${limits.unfinishedBytesMax} bytes by all peers`, 'more')
         this.abort('too many unfinished frames')

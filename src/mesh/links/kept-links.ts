@@ -9,32 +9,34 @@ import { carriesRequest } from '../client.ts'
 import type { Dialer } from '../discovery/dialer.ts'
 import type { Directory } from '../discovery/directory.ts'
 import { limits } from '../limits.ts'
-import type { Note } from '../messages/wire.ts'
+import type { Outbox } from '../messages/outbox.ts'
 import type { Neighbours } from './neighbours.ts'
-import type { PeerRecord, Records } from './peer-records.ts'
+import type { PeerRecord } from './peer-record.ts'
+import type { Shared } from './peers-types.ts'
 
 export type Reason = 'leader' | 'successors' | 'witnesses' | 'relays'
 
-export interface KeptParts {
-  readonly records: Records
+interface Parts extends Shared {
   readonly directory: Directory
   readonly neighbours: Neighbours
   readonly dialer: Dialer
-  readonly isAgent: boolean
-  tell(record: PeerRecord, note: Note): void
-  /** Ends the link. The peer stays present. */
-  unlink(record: PeerRecord): void
+  readonly outbox: Outbox
 }
 
 /** Keeps open the links that this peer needs. In a large run, it closes unused ones if the other side agrees. */
 export class KeptLinks {
-  readonly #parts: KeptParts
+  readonly #parts: Parts
+  readonly #unlink: (record: PeerRecord) => void
   readonly #kept = new Map<Reason, readonly string[]>()
   /** The peers that were told that this one doesn't need their link. */
   readonly #offered = new WeakSet<PeerRecord>()
+  /** The peers that can't dial this one, and have asked it to call back. Their links are kept. */
+  readonly #callers = new WeakSet<PeerRecord>()
 
-  constructor(parts: KeptParts) {
+  /** `unlink` ends a link, and leaves the peer present. */
+  constructor(parts: Parts, unlink: (record: PeerRecord) => void) {
     this.#parts = parts
+    this.#unlink = unlink
   }
 
   /** Replaces the peers that are kept for this reason. */
@@ -59,7 +61,7 @@ export class KeptLinks {
       const wanted = [...this.all(), ...more]
       this.#dial(wanted)
       return (
-        known.every((peer) => records.get(peer) !== undefined) && !wanted.some((peer) => records.get(peer)?.present)
+        known.every((peer) => records.get(peer) !== undefined) && !wanted.some((peer) => records.get(peer)?.isPresent)
       )
     }
     for (const end = steadyNow() + timeoutMs; !isSettled() && steadyNow() < end;) {
@@ -69,7 +71,7 @@ export class KeptLinks {
 
   /** Dials the kept peers, and offers to close links that are unused. Call it regularly, with the peers that may have a connection. */
   look(records: readonly PeerRecord[]): void {
-    const { dialer, tell } = this.#parts
+    const { dialer, outbox } = this.#parts
     const kept = new Set(this.all())
     this.#dial(kept)
 
@@ -81,7 +83,7 @@ export class KeptLinks {
       if (!this.#isSpare(record, kept)) this.#offered.delete(record)
       else if (!this.#offered.has(record)) {
         this.#offered.add(record)
-        tell(record, { type: 'spare' })
+        outbox.tell(record, { type: 'spare' })
       }
     }
   }
@@ -92,7 +94,7 @@ export class KeptLinks {
    */
   onSpare(record: PeerRecord): void {
     if (!this.#isSpare(record, new Set(this.all()))) return
-    this.#parts.tell(record, { type: 'parting' })
+    this.#parts.outbox.tell(record, { type: 'parting' })
     this.#part(record)
   }
 
@@ -104,17 +106,17 @@ export class KeptLinks {
   }
 
   #part(record: PeerRecord): void {
-    const { dialer, unlink } = this.#parts
+    const { dialer } = this.#parts
     for (const connection of dialer.connectionsTo(record)) dialer.parted.add(connection)
     record.tending.unusedLooks = 0
-    unlink(record)
+    this.#unlink(record)
   }
 
   #isSpare(record: PeerRecord, kept: ReadonlySet<string>): boolean {
     const { directory, neighbours, dialer, isAgent } = this.#parts
     // A client may have come through a tunnel, which nobody else can open again.
-    if (!record.up || !isAgent || record.info?.role !== 'agent' || !directory.isLarge()) return false
-    if (kept.has(record.peer) || neighbours.has(record) || record.hasCalled) return false
+    if (!record.isUp || !isAgent || record.info?.role !== 'agent' || !directory.isLarge()) return false
+    if (kept.has(record.peer) || neighbours.has(record) || this.#callers.has(record)) return false
 
     const [connection, another] = dialer.connectionsTo(record)
     const isPlain = connection !== undefined && another === undefined && !carriesRequest(connection)
@@ -125,30 +127,34 @@ export class KeptLinks {
     const { records, dialer } = this.#parts
     for (const peer of peers) {
       const record = records.get(peer)
-      if (record?.present) dialer.dialSoon(record)
+      if (record?.isPresent) dialer.dialSoon(record)
     }
   }
 
   /** Asks a peer that can't be dialled to dial this one. The leader and the successors have a link to it, if anybody has. */
   call(record: PeerRecord): boolean {
-    const { records, directory, tell, isAgent } = this.#parts
-    if (!isAgent || !directory.isLarge() || record.near || record.hasCalled) return false
+    const { records, directory, outbox, isAgent } = this.#parts
+    if (!isAgent || !directory.isLarge() || record.isNear || this.#callers.has(record)) return false
 
     const hubs = [...this.of('leader'), ...this.of('successors')].flatMap((peer) => records.get(peer) ?? [])
-    const callers = hubs.filter(({ up }) => up).slice(0, limits.callersMax)
-    for (const caller of callers) tell(caller, { type: 'call', peer: record.peer })
+    const callers = hubs.filter(({ isUp }) => isUp).slice(0, limits.callersMax)
+    for (const caller of callers) outbox.tell(caller, { type: 'call', peer: record.peer })
     return callers.length > 0
   }
 
   onCall(from: PeerRecord, peer: string): void {
     const called = this.#parts.records.get(peer)
-    if (called?.up) this.#parts.tell(called, { type: 'call_back', peer: from.peer })
+    if (called?.isUp) this.#parts.outbox.tell(called, { type: 'call_back', peer: from.peer })
   }
 
   onCallBack(peer: string): void {
     const record = this.#parts.records.get(peer)
-    if (record?.info?.role !== 'agent' || record.up) return
-    record.hasCalled = true
+    if (record?.info?.role !== 'agent' || record.isUp) return
+    this.#callers.add(record)
     this.#parts.dialer.dialSoon(record, true)
+  }
+
+  onGone(record: PeerRecord): void {
+    this.#callers.delete(record)
   }
 }

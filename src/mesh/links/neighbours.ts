@@ -12,24 +12,23 @@ import type { Directory } from '../discovery/directory.ts'
 import { type Introductions, shortIds } from '../discovery/introductions.ts'
 import { limits } from '../limits.ts'
 import type { GossipLinks } from '../messages/gossip-links.ts'
-import type { Note } from '../messages/wire.ts'
-import type { PeerRecord, Records } from './peer-records.ts'
+import type { Outbox } from '../messages/outbox.ts'
+import type { PeerRecord } from './peer-record.ts'
+import type { Shared } from './peers-types.ts'
 
 /** Where the part of an ID begins that orders each ring, counted from its end. */
 const RINGS = [-12, -24]
 
-export interface NeighbourParts {
-  readonly peerId: string
-  readonly records: Records
+interface Parts extends Shared {
   readonly directory: Directory
   readonly introductions: Introductions
   readonly dialer: Dialer
-  tell(record: PeerRecord, note: Note): void
+  readonly outbox: Outbox
 }
 
 /** Chooses the peers with which this one exchanges gossip and introductions: all agents in a small run, and up to four in a large one. */
 export class Neighbours {
-  readonly #parts: NeighbourParts
+  readonly #parts: Parts
   #chosen: ReadonlySet<PeerRecord> = new Set()
   /** The linked peers that were told that they are chosen, and those that have chosen this one. */
   readonly #told = new Set<PeerRecord>()
@@ -38,7 +37,7 @@ export class Neighbours {
   /** Undefined in a client. */
   gossip: GossipLinks | undefined
 
-  constructor(parts: NeighbourParts) {
+  constructor(parts: Parts) {
     this.#parts = parts
   }
 
@@ -55,8 +54,9 @@ export class Neighbours {
   }
 
   /** The connection for gossip with this peer, if it is an agent and a neighbour. */
-  connectionTo(record: PeerRecord): Connection | undefined {
-    return record.info?.role === 'agent' && this.has(record) ? this.#parts.dialer.openTo(record) : undefined
+  connectionTo(peer: string): Connection | undefined {
+    const record = this.#parts.records.get(peer)
+    return record?.info?.role === 'agent' && this.has(record) ? this.#parts.dialer.openTo(record) : undefined
   }
 
   /** Chooses the neighbours again in a moment. Call it when an agent has come or gone. */
@@ -67,16 +67,16 @@ export class Neighbours {
   choose(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    const { peerId, records, directory, dialer } = this.#parts
+    const { node, records, directory, dialer } = this.#parts
     const agents = records.agents()
-    this.#chosen = new Set(directory.isLarge() ? inRings(peerId, agents.filter(answers)) : agents)
+    this.#chosen = new Set(directory.isLarge() ? inRings(node.peerId.toString(), agents.filter(answers)) : agents)
 
     for (const record of this.#chosen) {
-      if (record.present) dialer.dialSoon(record)
+      if (record.isPresent) dialer.dialSoon(record)
       else if (!this.#told.has(record)) this.#tellChosen(record)
     }
     // A newcomer must not give up its first link before it has another one.
-    if (![...this.#chosen].some(({ up }) => up)) return
+    if (![...this.#chosen].some(({ isUp }) => isUp)) return
     for (const record of this.#told) if (!this.#chosen.has(record)) this.#tellDropped(record)
   }
 
@@ -108,20 +108,20 @@ export class Neighbours {
   }
 
   #tellChosen(record: PeerRecord): void {
-    const known = [...this.#parts.records.all()].flatMap(({ peer, isHere, dialing }) => (isHere || dialing ? peer : []))
+    const known = [...this.#parts.records.all()].filter((one) => one.isHere || one.isTrying('dial'))
     this.#told.add(record)
-    this.#parts.tell(record, { type: 'neighbour', known: shortIds(known) })
+    this.#parts.outbox.tell(record, { type: 'neighbour', known: shortIds(known.map(({ peer }) => peer)) })
     this.#updateGossip(record)
   }
 
   #tellDropped(record: PeerRecord): void {
     this.#told.delete(record)
-    this.#parts.tell(record, { type: 'no_neighbour' })
+    this.#parts.outbox.tell(record, { type: 'no_neighbour' })
     this.#updateGossip(record)
   }
 
   #updateGossip(record: PeerRecord): void {
-    const connection = this.connectionTo(record)
+    const connection = this.connectionTo(record.peer)
     if (connection !== undefined) this.gossip?.start(connection)
     else if (record.id !== undefined) this.gossip?.stop(record.id)
   }
@@ -129,7 +129,7 @@ export class Neighbours {
 
 /** The link to a host without power stays open for a minute. */
 function answers(record: PeerRecord): boolean {
-  return !record.up || record.tending.silentLooks < limits.silentLooks
+  return !record.isUp || record.tending.silentLooks < limits.silentLooks
 }
 
 /**

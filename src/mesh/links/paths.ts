@@ -1,50 +1,33 @@
 /** Keeps the link to a peer of another host on the best path: one that carries large packets, on the network that a person named. */
 
-import { setMaxListeners } from 'node:events'
 import type { Connection } from '@libp2p/interface'
 import { atMost } from '../../shared/system/at-most.ts'
 import { steadyNow } from '../../shared/system/clock.ts'
 import { carriesRequest } from '../client.ts'
-import type { AddressBook } from '../discovery/address-book.ts'
 import { ipOf, isLoopback, withoutPeer } from '../discovery/addresses.ts'
-import { LARGE_PACKETS_LOST, type Unreached } from '../discovery/dial-errors.ts'
+import { LARGE_PACKETS_LOST } from '../discovery/dial-errors.ts'
 import type { Dialer } from '../discovery/dialer.ts'
 import { limits } from '../limits.ts'
+import type { Outbox } from '../messages/outbox.ts'
+import { alive } from '../messages/wire.ts'
 import { type Echo, echoKey, tryEcho } from '../transport/echo.ts'
 import type { PathTrial } from '../types.ts'
-import type { PeerRecord } from './peer-records.ts'
-import type { PeersEvents } from './peers-types.ts'
+import type { Linking } from './linking.ts'
+import type { PeerRecord } from './peer-record.ts'
+import type { Shared } from './peers-types.ts'
 
-export interface PathsParts {
-  readonly book: AddressBook
+interface Parts extends Shared {
   readonly dialer: Dialer
-  readonly secret: Uint8Array
-  /** A client's links stay where they are, because its requests would end with the old connection. */
-  readonly isAgent: boolean
-}
-
-export interface PathsActs {
-  /** Moves the messages for the peer to that connection. */
-  link(record: PeerRecord, connection: Connection): Promise<void>
-  sayAlive(record: PeerRecord): void
-  onUnreached(record: PeerRecord, address: string, why: Unreached): void
-  readonly onPath: PeersEvents['onPath']
+  readonly outbox: Outbox
+  readonly linking: Linking
 }
 
 /** Tests the addresses of peers on other hosts with a large message, and moves each link to the best address that passes. */
 export class Paths {
-  readonly #parts: PathsParts
-  readonly #acts: PathsActs
-  readonly #closing = new AbortController()
+  readonly #parts: Parts
 
-  constructor(parts: PathsParts, acts: PathsActs) {
+  constructor(parts: Parts) {
     this.#parts = parts
-    this.#acts = acts
-    setMaxListeners(0, this.#closing.signal)
-  }
-
-  close(): void {
-    this.#closing.abort()
   }
 
   /**
@@ -53,8 +36,8 @@ export class Paths {
    */
   onRead(record: PeerRecord, stream: object, held: number, at: number): void {
     if (stream !== record.inbound || !record.path.slowFrames.grows(stream, held, at)) return
-    this.#acts.sayAlive(record)
-    this.#acts.onPath?.({ type: 'receiving', peer: record.peer })
+    this.#parts.outbox.tell(record, alive)
+    this.#parts.events.onPath({ type: 'receiving', peer: record.peer })
   }
 
   /**
@@ -63,7 +46,7 @@ export class Paths {
    */
   async check(record: PeerRecord, { direction, remoteAddr }: Connection): Promise<void> {
     const remote = remoteAddr.toString()
-    if (record.near || isLoopback(remote)) return
+    if (record.isNear || isLoopback(remote)) return
 
     const address = direction === 'outbound' ? remote : record.addrs.find((one) => ipOf(one) === ipOf(remote))
     if (address === undefined) return
@@ -72,7 +55,11 @@ export class Paths {
 
     const echo = await this.#echo(record, address)
     if (echo !== 'passed' && echo !== LARGE_PACKETS_LOST) return
-    this.#acts.onPath?.({ type: 'path_tried', peer: record.peer, largePackets: echo === 'passed' ? echo : 'lost' })
+    this.#parts.events.onPath({
+      type: 'path_tried',
+      peer: record.peer,
+      largePackets: echo === 'passed' ? echo : 'lost',
+    })
     if (echo !== 'passed') await this.find(record)
   }
 
@@ -98,7 +85,7 @@ export class Paths {
     const at = Math.max(0, echoes.indexOf(LARGE_PACKETS_LOST))
     const why = echoes[at]
     // A peer behind a firewall may have connected to this one.
-    const isLinkedAnyway = record.up && why !== LARGE_PACKETS_LOST
+    const isLinkedAnyway = record.isUp && why !== LARGE_PACKETS_LOST
     if (typeof why !== 'object' || isLinkedAnyway) return { peer, result: 'unknown' }
     return { peer, result: 'failed', address: withoutPeer(addresses[at] ?? best), problem: why.kind }
   }
@@ -107,12 +94,12 @@ export class Paths {
   look(record: PeerRecord): void {
     const { path } = record
     // The peer needs a moment to follow a new link.
-    if (!record.up || steadyNow() - record.linkedAt <= limits.unansweredMs) return
+    if (!record.isUp || steadyNow() - record.linkedAt <= limits.unansweredMs) return
     this.#closeReplaced(record)
 
     path.looks += 1
     if (path.looks % limits.betterPathLooks === 2) this.#leaveOneConnection(record)
-    if (record.near) return
+    if (record.isNear) return
     if (path.looks % limits.betterPathLooks === 1) void this.#improve(record)
     if (path.looks % limits.echoAgainLooks !== 0) return
 
@@ -131,7 +118,7 @@ export class Paths {
     if (connections.length < 2 || !isAgent || info?.role !== 'agent' || dialer.goesFirst(record)) return
 
     const isSettled = path.moving === undefined && !record.answers.isRenewing && !connections.some(carriesRequest)
-    if (isSettled && linkedOver !== undefined) this.#acts.link(record, linkedOver).catch(() => undefined)
+    if (isSettled && linkedOver !== undefined) this.#parts.linking.move(record, linkedOver).catch(() => undefined)
   }
 
   /** Gossip leaves a dead connection only when that is closed. */
@@ -146,7 +133,7 @@ export class Paths {
   async #leaveBadPath(record: PeerRecord): Promise<void> {
     const { book, dialer } = this.#parts
     if (!record.addrs.some((address) => book.losesLargePackets(address))) return
-    if (record.up) return await this.#improve(record)
+    if (record.isUp) return await this.#improve(record)
 
     // A long hello is stuck on it.
     dialer.hangUp(record, 'its path loses large packets')
@@ -166,13 +153,14 @@ export class Paths {
     const dialled = [record.linkedOver, record.heardOver]
       .flatMap((connection) => (connection?.direction === 'outbound' ? connection.remoteAddr.toString() : []))
       .filter((address) => !isLoopback(address))
+    // A client's links stay where they are, because its requests would end with the old connection.
     if (!isAgent || dialled.length === 0) return
 
     const isBetter = (address: string) => dialled.some((used) => book.preference(address) < book.preference(used))
     for (const address of dialer.targets(record, isBetter)) {
       if ((await this.#echo(record, address)) !== 'passed') continue
       try {
-        return await this.#acts.link(record, await dialer.connectAt(record, address))
+        return await this.#parts.linking.move(record, await dialer.connectAt(record, address))
       } catch {
         // That network is still down. The link stays where it is.
       }
@@ -188,17 +176,17 @@ export class Paths {
   async #echoAnew(record: PeerRecord, address: string): Promise<Echo> {
     const { book, secret } = this.#parts
     record.path.triedAt = steadyNow()
-    const echo = await tryEcho(address, echoKey(secret, record.peer), this.#closing.signal)
+    const echo = await tryEcho(address, echoKey(secret, record.peer), this.#parts.closing)
     // Otherwise a later outage of this peer would still be blamed on the MTU.
     if (echo === 'passed' && book.losesLargePackets(address)) {
-      this.#acts.onPath?.({ type: 'path_tried', peer: record.peer, largePackets: echo })
+      this.#parts.events.onPath({ type: 'path_tried', peer: record.peer, largePackets: echo })
     }
     if (echo === 'passed') book.triedLargePackets(address, 'passed')
     else if (echo !== LARGE_PACKETS_LOST) record.path.echoes.delete(address)
 
     if (echo === LARGE_PACKETS_LOST && !book.losesLargePackets(address)) {
       book.triedLargePackets(address, 'lost')
-      this.#acts.onUnreached(record, address, echo)
+      this.#parts.events.onUnreached(address, echo, record.info?.name)
     }
     return echo
   }

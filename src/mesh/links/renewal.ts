@@ -30,7 +30,7 @@ export class Answers {
 }
 
 export interface Answering {
-  readonly up: boolean
+  readonly isUp: boolean
   readonly addrs: readonly string[]
   readonly answers: Answers
 }
@@ -45,8 +45,8 @@ export interface RenewalActs<T extends Answering> {
   hangUp(peer: T, why: string): void
   /** The peer drops out and comes back again and again. */
   onBadLine(peer: T, dropouts: number): void
-  /** Stretches the waits, because the leader of a large run answers later. Default: 1. */
-  slowness?(): number
+  /** Stretches the waits, because the leader of a large run answers later. */
+  slowness(): number
 }
 
 /** Replaces the connection to a peer that doesn't answer in time, and reports peers for which that happens often. */
@@ -74,7 +74,7 @@ export class Renewal<T extends Answering> {
   }
 
   #ifSilentFor(ms: number, answers: Answers, act: () => void): void {
-    const waitMs = ms * (this.#acts.slowness?.() ?? 1)
+    const waitMs = ms * this.#acts.slowness()
     const dueAt = steadyNow() + waitMs
     const check = (): void => {
       if (answers.wait !== wait || this.#closed) return
@@ -90,7 +90,7 @@ export class Renewal<T extends Answering> {
   async #renew(peer: T): Promise<void> {
     const { answers } = peer
     answers.isRenewing = true
-    const isSilent = () => peer.up && answers.wait !== undefined && !this.#closed
+    const isSilent = () => peer.isUp && answers.wait !== undefined && !this.#closed
     try {
       while (isSilent()) {
         const connection = await this.#acts.connectAgain(peer)
@@ -100,7 +100,7 @@ export class Renewal<T extends Answering> {
         else await connection.close()
         if (connection !== 'silent') break
       }
-      if (peer.up && !this.#closed) this.#noteDropout(peer)
+      if (peer.isUp && !this.#closed) this.#noteDropout(peer)
     } catch {
       // The new connection broke as well; the next message tries again.
     } finally {

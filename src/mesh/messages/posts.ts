@@ -20,7 +20,7 @@ class Queue {
   readonly bytes = new Budget(limits.bytesPerSecond / 4, 2 * limits.postCharsMax)
 }
 
-type Links = Pick<Peers, 'send' | 'backlogOf' | 'guardOf' | 'refuse'> & { readonly kept?: Peers['kept'] }
+type Links = Pick<Peers, 'send' | 'backlogOf' | 'guardOf' | 'refuse'> & { readonly kept: Pick<Peers['kept'], 'keep'> }
 
 /** Sends and receives texts between agents, with a bounded queue and a rate limit for each receiver. */
 export class PostOffice implements Posts {
@@ -52,7 +52,7 @@ export class PostOffice implements Posts {
   }
 
   keepLinks(peers: readonly string[]): void {
-    this.#links.kept?.keep('witnesses', peers)
+    this.#links.kept.keep('witnesses', peers)
   }
 
   /** Drops the texts that wait for a peer that has gone. */

@@ -9,9 +9,11 @@
 
 import { Buffer } from 'node:buffer'
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import { addAbortListener } from 'node:events'
 import type { Socket } from 'node:net'
 import type { MultiaddrConnection, StreamMessageEvent } from '@libp2p/interface'
 import { atMost } from '../../shared/system/at-most.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { ANOTHER_PEER, LARGE_PACKETS_LOST, type Unreached, whyUnreached } from '../discovery/dial-errors.ts'
 import { openSocket } from '../discovery/knock.ts'
 import { limits } from '../limits.ts'
@@ -94,7 +96,8 @@ export function isHandshake(raw: MultiaddrConnection, keys: readonly Buffer[]): 
  * the other, while no byte of any large message comes back.
  */
 export async function tryEcho(address: string, key: Buffer, stop: AbortSignal): Promise<Echo> {
-  const over = new AbortController()
+  if (stop.aborted) return 'unknown'
+  using over = new Scope()
   const end = Promise.withResolvers<Echo>()
   const giveUp = (): void => end.resolve('unknown')
   let stalls = 0
@@ -122,22 +125,17 @@ export async function tryEcho(address: string, key: Buffer, stop: AbortSignal): 
     }
   }
 
-  if (stop.aborted) return 'unknown'
-  stop.addEventListener('abort', giveUp)
+  using _stopListener = addAbortListener(stop, giveUp)
   repeat().then(end.resolve, (error) => end.resolve(hasOpened ? 'unknown' : whyUnreached(error)))
   const echo = await atMost(limits.echoMs, end.promise)
-
-  stop.removeEventListener('abort', giveUp)
-  over.abort()
   return echo === 'late' ? 'unknown' : echo
 }
 
 /** Asks who listens at an address. `key`: from `runEchoKey`. This needs no handshake, and no node logs it. Never rejects. */
 export async function askListener(address: string, key: Buffer, stop: AbortSignal): Promise<Listener> {
   if (stop.aborted) return 'nobody'
-  const over = new AbortController()
-  const giveUp = (): void => over.abort()
-  stop.addEventListener('abort', giveUp)
+  using over = new Scope()
+  using _stopListener = addAbortListener(stop, () => over.abort())
 
   try {
     const socket = await openSocket(address, limits.connectMs, over.signal)
@@ -146,9 +144,6 @@ export async function askListener(address: string, key: Buffer, stop: AbortSigna
     return isOurs === true ? 'this_run' : 'stranger'
   } catch {
     return 'nobody'
-  } finally {
-    stop.removeEventListener('abort', giveUp)
-    over.abort()
   }
 }
 

@@ -52,7 +52,7 @@ async function abort(...answers: readonly NodeDocument[]) {
     const done = () => Promise.resolve()
     return Promise.resolve({ peer: 'peer-a', send: done, documents: documents(), close: done })
   }
-  return await askMembers({ peerId: 'client', peers: () => [INFO], openClient }, 'enough')
+  return await askMembers({ peerId: 'client', peers: () => [INFO], openClient, crowdedMs: () => 0 }, 'enough')
 }
 
 it('reports no running plan if it ended before the abort arrived', async () => {
@@ -85,7 +85,7 @@ async function abortTwo(ofA: NodeDocument, ofB: NodeDocument, failures: number) 
     }
     return { peer, send: async () => {}, documents: documents(), close: async () => {} }
   }
-  return await askMembers({ peerId: 'client', peers: () => [INFO], openClient }, 'enough')
+  return await askMembers({ peerId: 'client', peers: () => [INFO], openClient, crowdedMs: () => 0 }, 'enough')
 }
 
 it('goes on asking a member that was starved, after the one in reach has stopped alone', async () => {

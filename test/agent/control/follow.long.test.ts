@@ -103,6 +103,7 @@ async function follow(
       peerId: 'client',
       peers: () => Object.keys(script).map((name) => ({ ...infoOf(name), connected: !away.has(name) })),
       onEvent: () => () => {},
+      crowdedMs: () => 0,
       openClient,
     },
     plan: { yaml: 'stages: made up', agents: null, submission: 'made-up-submission' },
@@ -349,7 +350,7 @@ describe('no peer answers', () => {
       return channelOf(peer, script, 0)
     }
     const { end } = await followFast({}, new Set(), {
-      mesh: { peerId: 'client', peers, onEvent: () => () => {}, openClient },
+      mesh: { peerId: 'client', peers, onEvent: () => () => {}, openClient, crowdedMs: () => 0 },
     })
     expect(end).toMatchObject({ kind: 'finished', status: 'completed' })
   })

@@ -16,6 +16,7 @@ const mesh = {
       addrs: [],
       connected: name !== 'gone',
     })),
+  networkProblems: () => [],
 }
 
 const textFor = (wanted: Parameters<typeof gatheringOf>[0]['wanted']) =>

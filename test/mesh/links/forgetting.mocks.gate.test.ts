@@ -25,11 +25,11 @@ it('a peer remembers those that left last, up to a limit', async () => {
 it('names of peers that do not exist leave room for real ones', () => {
   const records = new Records()
   const there = records.of(peer('here'))
-  there.up = true
+  there.becomeUp()
   const told = ['a', 'b', 'c', 'd'].map((name) => records.ofHearsay(peer(name)))
   expect(told).not.toContain(undefined)
   expect([...records.all()]).toEqual([there, told[2], told[3]])
-  for (const record of told.slice(2)) if (record !== undefined) record.dialing = true
+  for (const record of told.slice(2)) record?.begin('dial')
   expect(records.ofHearsay(peer('e'))).toBeUndefined()
   expect(records.ofHearsay('nobody')).toBeUndefined()
 })

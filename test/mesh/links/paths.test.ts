@@ -2,9 +2,8 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, it } from 'vitest'
 import { AddressBook } from '../../../src/mesh/discovery/address-book.ts'
-import type { Dialer } from '../../../src/mesh/discovery/dialer.ts'
 import { Paths } from '../../../src/mesh/links/paths.ts'
-import { PeerRecord } from '../../../src/mesh/links/peer-records.ts'
+import { PeerRecord } from '../../../src/mesh/links/peer-record.ts'
 import { answerTo, echoKey } from '../../../src/mesh/transport/echo.ts'
 import { userKey } from '../../../src/mesh/transport/user-key.ts'
 
@@ -22,12 +21,11 @@ it('reports that a path carries large packets again, so that a later outage is n
 
   const book = new AddressBook()
   book.triedLargePackets(address, 'lost')
-  const dialer = { targets: () => [address], hangUp: () => {}, dialSoon: () => {} } as unknown as Dialer
+  const dialer = { targets: () => [address], hangUp: () => {}, dialSoon: () => {} }
   const news: unknown[] = []
-  const paths = new Paths(
-    { book, dialer, secret: userKey().secret, isAgent: true },
-    { link: async () => {}, sayAlive: () => {}, onUnreached: () => {}, onPath: (one) => news.push(one) },
-  )
+  const events = { onPath: (one: unknown) => news.push(one) }
+  const parts = { book, dialer, secret: userKey().secret, isAgent: true, events, closing: new AbortController().signal }
+  const paths = new Paths(parts as unknown as ConstructorParameters<typeof Paths>[0])
 
   await paths.find(new PeerRecord('peer'))
   expect(news).toEqual([{ type: 'path_tried', peer: 'peer', largePackets: 'passed' }])

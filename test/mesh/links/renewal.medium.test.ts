@@ -78,13 +78,14 @@ it('two peers whose connection went dead talk over a new one, and their plan com
 
 /** A peer that never answers, and the actions that follow. */
 function silentPeer() {
-  const peer = { up: true, addrs: ['/ip4/192.0.2.1/tcp/1'], answers: new Answers() }
+  const peer = { isUp: true, addrs: ['/ip4/192.0.2.1/tcp/1'], answers: new Answers() }
   const acts = {
     ask: vi.fn(),
     connectAgain: vi.fn(async () => ({ close: async () => {} }) as unknown as Connection),
     link: vi.fn(async () => peer.answers.heard()),
     hangUp: vi.fn(),
     onBadLine: vi.fn(),
+    slowness: () => 1,
   }
   return { peer, acts, renewal: new Renewal<typeof peer>(acts) }
 }

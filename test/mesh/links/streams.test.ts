@@ -58,6 +58,7 @@ const deaf = {
   onHello: () => 0,
   onDocument: () => {},
   onBytes: () => {},
+  onRead: () => {},
   isNear: () => false,
   isFellow: () => false,
   heldByAll: () => 0,
@@ -154,7 +155,7 @@ it('a busy peer on this host still counts as there, unlike one that has ended', 
     const ids = keys.map((key) => peerIdFromPrivateKey(key).toString())
     for (const id of ids)
       peers.directory.meetHere(
-        { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity(), pid: process.pid },
+        { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity, pid: process.pid },
         count,
       )
     const [busy = '', ended = ''] = ids.slice(-2)
@@ -183,7 +184,7 @@ it('a peer of this host whose process has ended counts as unreachable without a 
   await once(server, 'listening')
   const addrs = [`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`]
   const peer = peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
-  peers.directory.meetHere({ peer, addrs, who: peers.identity(), pid }, 2)
+  peers.directory.meetHere({ peer, addrs, who: peers.identity, pid }, 2)
   await peers.probe(peer)
   peers.close()
   expect(onUnreachable).toHaveBeenCalledWith(peer, true)
@@ -200,7 +201,7 @@ it('a peer dials only a few others of a crowded host at once, and drops the rest
     const peers = new Peers({ node, gate: new Gate(secret), book: new AddressBook(), secret }, self, quiet)
     for (const id of others.map(String)) {
       peers.directory.meetHere(
-        { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity(), pid: process.pid },
+        { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity, pid: process.pid },
         keys.length,
       )
       peers.send(id, { type: 'alive' })
@@ -210,7 +211,7 @@ it('a peer dials only a few others of a crowded host at once, and drops the rest
     dials[0]?.()
     await vi.advanceTimersByTimeAsync(1)
     expect(dials).toHaveLength(limits.nearDialsMax + 1)
-    peers.stopGreeting()
+    peers.dialer.dropWaiting()
     for (const end of dials) end()
     await vi.advanceTimersByTimeAsync(1)
     expect(dials).toHaveLength(limits.nearDialsMax + 1)
@@ -237,6 +238,13 @@ const quiet = {
   onUnreachable: () => {},
   onBadLine: () => {},
   onHearsay: () => {},
+  onPath: () => {},
+  onEnded: () => {},
+  onUnreached: () => {},
+  onOtherRelease: () => {},
+  onLook: () => {},
+  slowness: () => 1,
+  isCrowded: () => false,
   onRefused: () => {},
 }
 

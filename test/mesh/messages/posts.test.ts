@@ -9,6 +9,7 @@ function open() {
   const link = { backlog: 0, frames: 0, heard: [] as string[], refused: [] as string[], guard: new Guard() }
   const b = { peerId: 'b' } as PeerInfo
   const links = {
+    kept: { keep: () => {} },
     backlogOf: () => link.backlog,
     guardOf: () => link.guard,
     refuse: (_: string, reason: string) => void link.refused.push(reason),

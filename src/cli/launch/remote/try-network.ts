@@ -90,7 +90,7 @@ async function waitForAgents(mesh: Mesh, hosts: readonly PlannedHost[], signal: 
 
     if (now - dialledAt >= missing * REDIAL_EACH_MS) {
       dialledAt = now
-      mesh.joinNow?.()
+      mesh.joinNow()
     }
     await sleep(LOOK_MS)
   }
