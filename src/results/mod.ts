@@ -37,7 +37,7 @@ export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
 export { findingOf } from './finding/finding.ts'
 export { isSamePart } from './finding/servers.ts'
 export type * from './finding/types.ts'
-export { damageCause, damageError, withDamage, withDisagreement, withLeft, withUnwritten } from './folder/damage.ts'
+export { damageCause, damageError, type LateFacts, withDamage, withLateFacts, withUnwritten } from './folder/damage.ts'
 export {
   type ComparedLogs,
   compareDecisionLogs,
@@ -77,9 +77,7 @@ export { type ResultFolder, readDecisions, readObserved, readRemains } from './f
 export {
   readInspected,
   rebuildResults,
-  rebuildWithDisagreement,
-  rebuildWithLeft,
-  rebuildWithStopped,
+  rebuildWithLateFacts,
   rewindResults,
 } from './folder/rebuild.ts'
 export { Recorder } from './folder/recorder.ts'

@@ -19,7 +19,7 @@ function lastLine(works: readonly Work[], last: Changes['last'], agents = ['a'],
     agents,
     last: { aborted: end.reason, ...last },
   })
-  return whyOf({ ...end, exit: 1, summary })
+  return whyOf({ ...end, is: 'ended', exit: 1, summary })
 }
 
 describe('an agent that failed', () => {

@@ -28,8 +28,8 @@ import type { tellEnd } from '../session/ending.ts'
 import { whyOf } from '../session/last-lines.ts'
 import { describeLeftovers } from '../session/leftovers.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
+import type { Outcome } from '../session/outcome.ts'
 import { ownFolderIn } from '../session/own-folders.ts'
-import type { SessionEnd } from '../session/session.ts'
 import { takeStop } from '../session/stop.ts'
 import { printJson } from '../terminal/json.ts'
 import { say, wrapToStream } from '../terminal/say.ts'
@@ -190,7 +190,7 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
 }
 
 async function runOne({ name, file, runId, parents, plan }: Prepared, command: Options<'run'>) {
-  const ends: SessionEnd[] = []
+  const ends: Outcome[] = []
   const keep: typeof tellEnd = (end, id, started, advice = []) => {
     ends.push(end)
     const { steps = [], data = [] } = end.aftermath ?? {}

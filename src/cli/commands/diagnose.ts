@@ -5,8 +5,8 @@ import { formatBytes, formatSeconds, withoutZeros } from '../../shared/format.ts
 import { isRemote } from '../../shared/uri.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder } from '../launch/own-folder.ts'
+import type { Outcome } from '../session/outcome.ts'
 import { ownFolderIn } from '../session/own-folders.ts'
-import type { SessionEnd } from '../session/session.ts'
 import { LARGE, ONE_STORAGE, PUT_BYTES_MAX, planOfDiagnosis } from './diagnose-plan.ts'
 import { badTarget, endpointsOf, withLocalAgents } from './own-target.ts'
 
@@ -35,7 +35,7 @@ export async function diagnoseTargets(given: Options<'diagnose'>): Promise<numbe
   return await launchInOwnFolder(own, { text, announcement }, parents, { advise: adviceOn, exitOf })
 }
 
-function adviceOn({ summary }: SessionEnd): string[] {
+function adviceOn({ summary }: Outcome): string[] {
   const checks = summary?.stages.filter(({ name }) => name.startsWith(ONE_STORAGE)) ?? []
   const isApart = checks.some(({ failures }) => failures.some(({ classes }) => classes.includes('missing')))
   const advice =
@@ -44,6 +44,6 @@ function adviceOn({ summary }: SessionEnd): string[] {
 }
 
 /** A slow or lost host is an answer, not a failure of the command. */
-function exitOf({ status, summary, isWhole, exit }: SessionEnd): number {
-  return status === 'completed' && isWhole && summary?.bottlenecks !== undefined && exit === 1 ? 0 : exit
+function exitOf({ status, summary, results, exit }: Outcome): number {
+  return status === 'completed' && results?.isWhole && summary?.bottlenecks !== undefined && exit === 1 ? 0 : exit
 }

@@ -13,23 +13,24 @@ import { usageError } from '../../shared/errors.ts'
 import { unlessAborted } from '../../shared/system/at-most.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
-import { startLiveView } from '../launch/live-view.ts'
+import { type LiveView, startLiveView } from '../launch/live-view.ts'
 import { startServers } from '../launch/servers/start-servers.ts'
 import { checkAgentsAgree } from '../session/agent-flags.ts'
-import { tellEnd, withFolderDetails } from '../session/ending.ts'
+import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { readLogsBeside } from '../session/kill-logs.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
-import { withLeftFiles } from '../session/left-files.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
+import type { Outcome } from '../session/outcome.ts'
+import { quitIfStopped } from '../session/outcome.ts'
 import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
-import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
-import { quitIfStopped } from '../session/session-end.ts'
+import { followSession } from '../session/session.ts'
+import type { SessionOptions } from '../session/session-options.ts'
+import { settle } from '../session/settle.ts'
 import { takeStop } from '../session/stop.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
-import { hasPlannedFaults, wantsDecisionLogs, withComparedLogs, withKillLogs } from '../session/with-kill-logs.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
 
@@ -52,58 +53,51 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
     say(`warning: --detach does not wait for results, so none are written to ${out}`)
   }
   const stop = takeStop()
-  const tell = async (heard: SessionEnd): Promise<SessionEnd> => {
-    const end = await withLeftFiles(await withLogsBeside(heard))
-    tellEnd(await withFolderDetails(end), command.runId, command)
-    return end
-  }
-
+  const taskFor = async (mesh: Mesh): Promise<Task> =>
+    task ?? (await (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command)))
   try {
     await using servers = await startServers(command, stop.orderly)
     await using live = await startLiveView(command, { runId: command.runId, isAttachable: true })
-    // Nodes with `--once` wait for their clients, so the mesh is closed before the live view lingers.
-    const followAndTell = async (): Promise<SessionEnd> => {
-      // Ctrl-C while peers are looked for ends the command at once; the search ends with the process.
-      await using mesh = await unlessAborted(stop.orderly, joinAsClient(command))
-      const ask = async (): Promise<Task> =>
-        task ??
-        (await (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command)))
-      const followed = await unlessAborted(stop.orderly, ask())
-      stop.orderly.throwIfAborted()
-
-      const end = await followSession({
-        mesh,
-        runId: command.runId,
-        ...followed,
-        detach: command.detach,
-        out,
-        quiet: command.json,
-        stop,
-        watcher: live?.follow({ mesh, plan: followed.plan, isAttached: followed.attachedTo !== null }),
-        servers,
-        quitBeforeStart: false,
-        onStarted: () => {},
-      })
-      return await tell(end)
-    }
-
-    const end = await followAndTell().catch((error: unknown) => {
+    const end = await followAndTell(command, taskFor, { stop, servers, live }).catch((error: unknown) => {
       live?.failed(error)
       throw error
     })
     await live?.linger(end, stop.orderly)
     return end.exit
   } catch (error) {
-    return (await tell(quitIfStopped(error))).exit
+    const end = quitIfStopped(error)
+    tellEnd(end, command.runId, command)
+    return end.exit
   }
 }
 
-/** Nodes that were started in this folder have their decision logs beside the command's own. */
-async function withLogsBeside(end: SessionEnd): Promise<SessionEnd> {
-  if (end.results === null || !wantsDecisionLogs(end)) return end
+/** Nodes with `--once` wait for their clients, so this closes the mesh before the live view lingers. */
+async function followAndTell(
+  command: Options<'submit'>,
+  taskFor: (mesh: Mesh) => Promise<Task>,
+  { stop, servers, live }: Pick<SessionOptions, 'stop' | 'servers'> & { readonly live: LiveView | null },
+): Promise<Outcome> {
+  // Ctrl-C while peers are looked for ends the command at once; the search ends with the process.
+  await using mesh = await unlessAborted(stop.orderly, joinAsClient(command))
+  const task = await unlessAborted(stop.orderly, taskFor(mesh))
+  stop.orderly.throwIfAborted()
 
-  const logs = await readLogsBeside(end.results.dir)
-  return hasPlannedFaults(end) ? await withKillLogs(end, logs) : await withComparedLogs(end, logs)
+  const heard = await followSession({
+    ...task,
+    mesh,
+    peers: { are: 'nodes' },
+    runId: command.runId,
+    detach: command.detach,
+    out: command.out ?? OUT_DEFAULT,
+    quiet: command.json,
+    stop,
+    watcher: live?.follow({ mesh, plan: task.plan, isAttached: task.attachedTo !== null }),
+    servers,
+  })
+  // Nodes that were started in this folder have their decision logs beside the command's own.
+  const end = await settle(heard, { readLogs: readLogsBeside })
+  tellEnd(end, command.runId, command)
+  return end
 }
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {

@@ -2,19 +2,17 @@
 
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { hasFaults } from '../../shared/deeds.ts'
 import { unlessAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { readKillLogs } from '../session/kill-logs.ts'
-import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
-import { newAftermath, quitIfStopped } from '../session/session-end.ts'
+import type { Outcome } from '../session/outcome.ts'
+import { type Heard, newAftermath, quitIfStopped } from '../session/outcome.ts'
+import { followSession } from '../session/session.ts'
+import type { SessionOptions } from '../session/session-options.ts'
 import { quitFromNow, type Stop } from '../session/stop.ts'
 import { checkCommandsHaveAgents } from '../session/unrun-commands.ts'
-import { withKillLogs } from '../session/with-kill-logs.ts'
+import { endRun, sayAftermath } from './end-run.ts'
 import type { Leaving } from './leave.ts'
-import { leaveAndTell, sayAftermath } from './leave-and-tell.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
-import { LooseEnds } from './loose-ends.ts'
 import type { Answer } from './remote/launcher.ts'
 import { startServers } from './servers/start-servers.ts'
 
@@ -27,13 +25,13 @@ export interface StartedPeers {
   readonly names: readonly string[]
   /** The plan with these names, if it needs them. */
   readonly plan?: Plan
-  readonly session: Pick<SessionOptions, 'children' | 'hosts' | 'onView'>
+  readonly session: Pick<SessionOptions, 'peers' | 'onView'>
   /** Joins the peers' mesh as a client. `signal` ends the search. */
   join(signal: AbortSignal): Promise<Mesh>
   /** Called when the plan has started. */
   onStarted?(mesh: Mesh): void
   /** Adds what the launcher knows about an end, while the mesh is open. */
-  conclude(end: SessionEnd): Promise<SessionEnd>
+  conclude(end: Heard): Promise<Heard>
 }
 
 /** The part of a run that differs among launchers. */
@@ -44,8 +42,6 @@ export interface PeerSet {
   flags(): Partial<Options<'run'>>
   /** Starts the peers. `onFailure` gets the error of a peer that fails afterwards. After a stop, `leave` may be called meanwhile. */
   start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers>
-  /** For `--kill`: brings the peers' logs into the result folder, as far as it can. `leave` fetches them from other hosts. */
-  fetchLogs(end: SessionEnd, leave: () => Promise<void>): Promise<void>
   /**
    * Stops the peers or lets them go on, depending on how the plan has ended, and releases what the launcher holds. Called once, also after
    * an error.
@@ -55,7 +51,7 @@ export interface PeerSet {
 
 /** The command line, or a program. */
 export interface Caller extends Pick<SessionOptions, 'stop' | 'onView' | 'noted'> {
-  readonly onEnd?: (end: SessionEnd, runId: string) => void
+  readonly onEnd?: (end: Outcome, runId: string) => void
 }
 
 interface Run {
@@ -65,49 +61,32 @@ interface Run {
 }
 
 /**
- * Starts a launcher's peers, submits the plan and follows it, and passes its end to `caller.onEnd`. Resolves to that end. Whatever happens,
- * it stops the peers and fetches their files before it settles.
+ * Starts a launcher's peers, submits the plan and follows it, and passes its outcome to `caller.onEnd`. Resolves to that outcome. Whatever
+ * happens, it stops the peers and fetches their files before it settles.
  */
-export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<SessionEnd> {
-  const { stop } = caller
+export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<Outcome> {
+  const { command, runId } = run
+  await using live = await startLiveView(command, { runId, isAttachable: !set.isHere })
   const plan: { started: Answer } = { started: 'no' }
-  const aftermath = newAftermath()
-  await using held = new AsyncDisposableStack()
-  let live: LiveView | null = null
-  let end: SessionEnd | null = null
-  let looseEnds: LooseEnds | null = null
-  let isTold = false
-  let left: Promise<void> | undefined
-  let quit = stop.atOnce
-  const leave = (): Promise<void> => {
-    // The second Ctrl-C ends a started plan, and this command too.
-    const isHurried = plan.started === 'yes' && end?.status === 'interrupted'
-    if (left === undefined) quit = isHurried ? AbortSignal.abort() : quitFromNow()
-    left ??= set.leave({ started: plan.started, end, quit, looseEnds, aftermath })
-    return left
-  }
-  try {
-    live = held.use(await startLiveView(run.command, { runId: run.runId, isAttachable: !set.isHere }))
-    end = await follow(set, { ...run, live }, caller, plan).catch(quitIfStopped)
-    looseEnds = LooseEnds.of(end)
-    if (hasFaults(run.command) && end.results !== null && end.summary !== null) {
-      await set.fetchLogs(end, leave)
-      end = await withKillLogs(end, await readKillLogs(end.results.dir, end.summary.agents))
-    }
 
-    end = await leaveAndTell(end, { left: leave(), aftermath, looseEnds, quit }, (told) => {
-      isTold = true
-      caller.onEnd?.(told, run.runId)
-    })
-    await live?.linger(end, stop.orderly)
-    return end
+  let heard: Heard
+  try {
+    heard = await follow(set, { ...run, live }, caller, plan).catch(quitIfStopped)
   } catch (error) {
     live?.failed(error)
+    const aftermath = newAftermath()
+    await set.leave({ started: plan.started, end: null, quit: quitFromNow(), aftermath })
+    sayAftermath(aftermath)
     throw error
-  } finally {
-    await leave()
-    if (!isTold) sayAftermath(aftermath)
   }
+
+  const outcome = await endRun(heard, {
+    started: plan.started,
+    leave: (leaving) => set.leave(leaving),
+    tell: (end) => caller.onEnd?.(end, runId),
+  })
+  await live?.linger(outcome, caller.stop.orderly)
+  return outcome
 }
 
 /**
@@ -119,7 +98,7 @@ async function follow(
   { command, runId, live, ...run }: Run & { readonly live: LiveView | null },
   caller: Caller,
   known: { started: Answer },
-): Promise<SessionEnd> {
+): Promise<Heard> {
   const { stop } = caller
   await using servers = await startServers(command, stop.orderly)
 
@@ -132,10 +111,18 @@ async function follow(
   await using mesh = await join(peers, AbortSignal.any([stop.orderly, failed.signal]))
   known.started = 'unknown'
   const end = await followSession({
-    ...{ mesh, runId, plan, agents: names.length, names, attachedTo: null },
-    ...{ detach: command.detach, out: command.out, quiet: command.json, quitBeforeStart: true },
-    ...caller,
-    ...peers.session,
+    mesh,
+    runId,
+    plan,
+    noted: caller.noted,
+    peers: peers.session.peers,
+    agents: names.length,
+    names,
+    attachedTo: null,
+    detach: command.detach,
+    out: command.out,
+    quiet: command.json,
+    stop,
     watcher: live?.follow({ mesh, plan, names, isAttached: false }),
     servers,
     failed: failed.signal,
@@ -148,7 +135,7 @@ async function follow(
       peers.onStarted?.(mesh)
     },
   })
-  if (end.status === 'rejected') known.started = 'no'
+  if (end.is === 'refused') known.started = 'no'
   else if (end.plan > 0) known.started = 'yes'
   return await peers.conclude(end)
 }

@@ -6,7 +6,7 @@ import { untilAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
-import { quitIfStopped, type SessionEnd } from '../session/session-end.ts'
+import { type Outcome, quitIfStopped } from '../session/outcome.ts'
 import { takeStop } from '../session/stop.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
@@ -95,7 +95,7 @@ export async function runWithLauncher(
     return end.exit
   }
   await checkOut(command.out)
-  const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })
+  const onEnd = (end: Outcome): void => tell(end, runId, { ...command, ...peers.flags() })
   return (await runOnPeers(peers, start, { stop, onEnd, noted })).exit
 }
 

@@ -1,7 +1,8 @@
 /** The end of a run with any launcher: stops its peers, fetches their files, and removes only what has arrived. */
 
 import { atMost } from '../../shared/system/at-most.ts'
-import type { Aftermath, SessionEnd } from '../session/session-end.ts'
+import type { Aftermath, Outcome } from '../session/outcome.ts'
+import { wholeFolder } from '../session/outcome.ts'
 import { waitOrQuit } from '../terminal/spinner.ts'
 import type { LooseEnds, PeerWithWork } from './loose-ends.ts'
 import { nameHosts } from './remote/host-list.ts'
@@ -31,7 +32,7 @@ export interface Leaving {
   /** Whether the plan has started. A plan may have been accepted although the answer was lost. */
   readonly started: Answer
   /** Null after an error. */
-  readonly end: SessionEnd | null
+  readonly end: Outcome | null
   /** Ends the wait. */
   readonly quit?: AbortSignal | undefined
   /** Gets the work and the ends of the agents that have missed the end of the plan. */
@@ -97,7 +98,7 @@ class Patience {
 }
 
 /** By the name of each agent that was lost and didn't come back: for how long it hadn't answered, ms. */
-export function lossesIn(end: SessionEnd | null): Map<string, number> {
+export function lossesIn(end: Outcome | null): Map<string, number> {
   const losses = new Map<string, number>()
   for (const { excluded, returned = [] } of end?.summary?.stages ?? []) {
     for (const { name, reason, silentMs = 0 } of excluded)
@@ -120,7 +121,7 @@ async function clearPeer(peer: PeerToLeave, { started, end, looseEnds }: Leaving
   if (end?.unwritten !== undefined) return false
 
   if (end?.results != null) await peer.fetch(end.results.dir)
-  const hasArrived = end?.results != null && end.isWhole
+  const hasArrived = wholeFolder(end) !== null
   if (!hasArrived && (started === 'unknown' ? await peer.hasResults() : started) !== 'no') return false
   await peer.remove()
   return true

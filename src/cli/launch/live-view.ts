@@ -12,7 +12,8 @@ import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { whyOf } from '../session/last-lines.ts'
-import type { SessionEnd, Watcher } from '../session/session.ts'
+import type { Outcome } from '../session/outcome.ts'
+import type { Watcher } from '../session/session-options.ts'
 import { say } from '../terminal/say.ts'
 import { inCache, writePrivate } from './remote/run-state.ts'
 
@@ -90,10 +91,10 @@ export class LiveView {
   }
 
   /** Shows the results, and waits while somebody may still read them, or until `stop`. */
-  async linger(end: SessionEnd, stop: AbortSignal): Promise<void> {
+  async linger(end: Outcome, stop: AbortSignal): Promise<void> {
     const { status, summary } = end
-    if (summary === null && !end.mayGoOn) this.#pages?.failed(`${whyOf(end)}.`)
-    if (end.mayGoOn || status === 'interrupted') return
+    if (summary === null && end.is !== 'goes_on') this.#pages?.failed(`${whyOf(end)}.`)
+    if (end.is === 'goes_on' || status === 'interrupted') return
     await this.#parts.counters?.remove()
     if (summary === null) return
 
@@ -111,8 +112,8 @@ export class LiveView {
   }
 
   /** Null if there is nothing to show. */
-  async #showEnd({ results, isWhole }: SessionEnd, summary: RunSummary): Promise<CommandPages | null> {
-    const reading = results !== null && isWhole ? readForPage(results.dir) : Promise.resolve(null)
+  async #showEnd({ results }: Outcome, summary: RunSummary): Promise<CommandPages | null> {
+    const reading = results?.isWhole ? readForPage(results.dir) : Promise.resolve(null)
     const folder = await reading.catch((error: unknown) => void this.#warn(error))
     const { status } = summary
 

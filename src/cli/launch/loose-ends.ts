@@ -1,18 +1,15 @@
 /**
  * When a launcher stops the agents of a plan that didn't complete, it learns what no decision has: the work of the agents that missed the
- * end, and that their processes are gone. This file brings both into the results.
+ * end, and that their processes are gone. This file collects both for `settle`.
  */
 
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { writeReport } from '../../report/mod.ts'
-import { firstUnreleased, LateWork, type RunSummary, rebuildWithStopped } from '../../results/mod.ts'
-import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
-import { describeFailure } from '../../shared/system/failure.ts'
-import type { SessionEnd } from '../session/session.ts'
-import { say } from '../terminal/say.ts'
-import { waitOrQuit } from '../terminal/spinner.ts'
+import { firstUnreleased, LateWork, type RunSummary } from '../../results/mod.ts'
+import type { Outcome } from '../session/outcome.ts'
+import { wholeFolder } from '../session/outcome.ts'
+import type { Learned } from '../session/settle.ts'
 
 export interface PeerWithWork {
   readonly agent: string
@@ -25,7 +22,6 @@ export class LooseEnds {
   /** The agents that may still be working. */
   readonly unconfirmed: ReadonlySet<string>
   readonly #dir: string
-  readonly #summary: RunSummary
   /** The agents whose final report isn't in the totals. */
   readonly #lacking: ReadonlySet<string>
   readonly #stopped = new Set<string>()
@@ -33,16 +29,16 @@ export class LooseEnds {
   #hasNewWork = false
 
   /** Returns null if there is nothing to learn, as after a completed plan or an abort that all agents have confirmed. */
-  static of({ status, summary, results, isWhole, mayGoOn }: SessionEnd): LooseEnds | null {
-    if (status === 'completed' || summary === null || results === null || !isWhole || mayGoOn) return null
+  static of(end: Outcome): LooseEnds | null {
+    const dir = wholeFolder(end)
+    if (end.status === 'completed' || end.summary === null || dir === null) return null
 
-    const looseEnds = new LooseEnds(results.dir, summary)
+    const looseEnds = new LooseEnds(dir, end.summary)
     return looseEnds.#lacking.size + looseEnds.unconfirmed.size === 0 ? null : looseEnds
   }
 
   private constructor(dir: string, summary: RunSummary) {
     this.#dir = dir
-    this.#summary = summary
     this.#lacking = new Set(lackingFinalReport(summary))
     this.unconfirmed = new Set(summary.mayStillWork?.map(({ agent }) => agent))
   }
@@ -64,30 +60,9 @@ export class LooseEnds {
     }
   }
 
-  /**
-   * Makes the results again if anything was news, and returns the new end. Call it when the peers have been left. `quit` ends the wait.
-   * Never rejects: it warns, and the folder stays as it was.
-   */
-  async complete(end: SessionEnd, quit: AbortSignal): Promise<SessionEnd> {
-    if (!this.#hasNewWork && ![...this.unconfirmed].some((agent) => this.#stopped.has(agent))) return end
-
-    const rebuilt = this.#rebuild().catch((error: unknown) => {
-      say(`warning: cannot update the results: ${describeFailure(error).message}`)
-      return null
-    })
-    const summary = await waitOrQuit(() => 'updating the results', rebuilt, quit)
-    if (summary !== null && summary !== 'late')
-      return { ...end, summary, exit: summary.verdict === 'data_lost' ? EXIT_DATA_LOST : end.exit }
-
-    if (this.#hasNewWork) say(`"paceline report ${this.#dir}" adds the work that missed the end of the plan`)
-    const mayStillWork = this.#summary.mayStillWork?.filter(({ agent }) => !this.#stopped.has(agent))
-    return { ...end, summary: { ...this.#summary, ...(mayStillWork && { mayStillWork }) } }
-  }
-
-  async #rebuild(): Promise<RunSummary> {
-    const summary = await rebuildWithStopped(this.#dir, [...this.#stopped])
-    await writeReport(this.#dir, summary)
-    return summary
+  /** Returns what is news for the results. Call it when the peers have been left. */
+  learned(): Learned {
+    return { stopped: [...this.#stopped.intersection(this.unconfirmed)], hasLateWork: this.#hasNewWork }
   }
 }
 

@@ -6,8 +6,8 @@
 import path from 'node:path'
 import { isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
+import type { Outcome } from '../session/outcome.ts'
 import { ownFolderIn, removalCommand } from '../session/own-folders.ts'
-import type { SessionEnd } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
 import { adviceOnDenial } from './denial-advice.ts'
 import { launch, type MadePlan } from './launch.ts'
@@ -19,8 +19,8 @@ const RARE_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', '
 /** How a command changes the end of its run. */
 export interface Ending {
   /** Lines that it adds. */
-  readonly advise: (end: SessionEnd) => string[]
-  readonly exitOf: (end: SessionEnd) => number
+  readonly advise: (end: Outcome) => string[]
+  readonly exitOf: (end: Outcome) => number
   readonly show: typeof tellEnd
 }
 

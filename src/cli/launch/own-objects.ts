@@ -11,8 +11,8 @@ import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { isSlurmTask } from '../arguments/where.ts'
 import type { tellEnd } from '../session/ending.ts'
 import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
+import type { Outcome } from '../session/outcome.ts'
 import { leavesOf, withOwnFolders } from '../session/own-data.ts'
-import type { SessionEnd } from '../session/session.ts'
 import { stopFromNow } from '../session/stop.ts'
 import { say } from '../terminal/say.ts'
 import { launch, type MadePlan } from './launch.ts'
@@ -29,7 +29,7 @@ export interface OwnRun {
 
 /** The end of a run that has left objects. It is only shown after the second run, which changes what there is to say. */
 interface Untidy {
-  readonly end: SessionEnd
+  readonly end: Outcome
   readonly started: Started
 }
 
@@ -38,7 +38,7 @@ export async function launchOnObjects(run: OwnRun): Promise<number> {
   const { command, made, tell } = run
   const untidy: Untidy[] = []
   const tellIfTidy: typeof tellEnd = (end, runId, started) => {
-    const hasLeftovers = end.status !== 'accepted' && describeLeftovers(end, runId, started).length > 0
+    const hasLeftovers = describeLeftovers(end, runId, started).length > 0
     if (hasLeftovers) untidy.push({ end, started })
     else tell(end, runId, started)
   }
@@ -49,7 +49,7 @@ export async function launchOnObjects(run: OwnRun): Promise<number> {
 }
 
 /** Deletes what a run has left, and returns the end to show. That is the run's own end, with its cleanup command, if objects stay. */
-async function removeLeftovers(run: OwnRun, untidy: Untidy): Promise<SessionEnd> {
+async function removeLeftovers(run: OwnRun, untidy: Untidy): Promise<Outcome> {
   const { end } = untidy
   // After a second Ctrl-C, the user doesn't want to wait for another run.
   if (end.status === 'interrupted') return end
@@ -69,7 +69,7 @@ async function removeLeftovers(run: OwnRun, untidy: Untidy): Promise<SessionEnd>
 }
 
 /** Tells whether the run has kept objects as evidence of a loss. Only a stage that names its own data does that. */
-function hasEvidence({ source: plan, summary }: SessionEnd): boolean {
+function hasEvidence({ source: plan, summary }: Outcome): boolean {
   if (summary === null) return false
   if (summary.stages.some(({ causes }) => causes.some(({ code }) => code === 'EVIDENCE_KEPT'))) return true
 
@@ -81,7 +81,7 @@ function hasEvidence({ source: plan, summary }: SessionEnd): boolean {
  * Returns lines about what the cleanup may have left, because hosts didn't answer or a listing may lag; none if all is gone. Null if the
  * cleanup has failed in another way, so that the run's own lines hold.
  */
-function describeRest(cleaned: SessionEnd, { end, started }: Untidy, runId: string): string[] | null {
+function describeRest(cleaned: Outcome, { end, started }: Untidy, runId: string): string[] | null {
   const { exit, source: plan, summary } = cleaned
   const causes = summary?.stages.flatMap((stage) => stage.causes) ?? []
   const sentencesOf = (code: string): string[] =>
@@ -103,13 +103,13 @@ function describeRest(cleaned: SessionEnd, { end, started }: Untidy, runId: stri
 }
 
 /** Runs only the cleanup of a plan, on the hosts that answer, and returns its end. Null if it couldn't start. */
-async function runCleanup({ command, folders }: OwnRun, text: string): Promise<SessionEnd | null> {
+async function runCleanup({ command, folders }: OwnRun, text: string): Promise<Outcome | null> {
   const stop = stopFromNow()
   say('Removing what this run has written; press Ctrl-C to quit now')
   // The plan's own sentence would warn of objects that were there before, but these folders are new.
   const announcement = `Deleting the objects below ${folders.join('/ and ')}/.`
-  let cleaned: SessionEnd | null = null
-  const tell = (end: SessionEnd): void => {
+  let cleaned: Outcome | null = null
+  const tell = (end: Outcome): void => {
     cleaned = end
   }
 

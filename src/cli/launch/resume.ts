@@ -36,7 +36,7 @@ export async function resumeRun(given: Options<'run'>, dir: string): Promise<num
 
   const written: string[] = []
   const tell: typeof tellEnd = (end, ...rest) => {
-    if (end.results !== null && end.isWhole) written.push(end.results.dir)
+    if (end.results?.isWhole) written.push(end.results.dir)
     tellEnd(end, ...rest)
   }
   const exit = await launchPlan(command, { plan, inputs, tell, noted: { note, past } })

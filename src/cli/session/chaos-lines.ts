@@ -15,7 +15,7 @@ import { printable } from '../../shared/width.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import type { Killed, KillLogs } from './kill-logs.ts'
 import { commandLine } from './leftovers.ts'
-import type { SessionEnd } from './session-end.ts'
+import type { Details, Outcome } from './outcome.ts'
 
 /**
  * Returns all kills of a run, from the agents' logs and from its summary, with the comparison of the decision logs. Null if no fault was
@@ -103,7 +103,7 @@ export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAf
  * Returns a line for the takeovers that no planned fault explains, and for the losses that no decision has. The checks and warnings tell
  * all other losses.
  */
-export function describeUnplanned(end: Pick<SessionEnd, 'summary' | 'killLogs' | 'observed' | 'killedHere'>): string[] {
+export function describeUnplanned(end: Pick<Outcome, 'summary'> & Omit<Details, 'machines'>): string[] {
   const { summary, killLogs, observed = [], killedHere = [] } = end
   if (summary === null) return []
 

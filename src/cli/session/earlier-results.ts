@@ -6,24 +6,24 @@ import { exitOf } from '../../criteria/mod.ts'
 import { readablePlan } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
 import { describeDamage, planFileIn, readDecisions, rebuildResults } from '../../results/mod.ts'
-import type { SessionEnd } from './session-end.ts'
+import type { Outcome } from './outcome.ts'
 
 /**
  * Rebuilds the tables and the HTML report of a result folder, and returns how its plan ended. If the folder shows no end, the status is
  * `lost`.
  */
-export async function endOfFolder(dir: string): Promise<SessionEnd> {
+export async function endOfFolder(dir: string): Promise<Outcome> {
   const summary = await rebuildResults(dir)
   await writeReport(dir, summary)
   const { plan, status, reason, ending, unilateral } = summary
   const source = readablePlan(await readFile(planFileIn(dir), 'utf8').catch(() => ''))
   const [start] = await readDecisions(dir).catch(() => [])
   const end = {
+    is: 'ended' as const,
     isGenerated: start?.note?.origin.isGenerated,
     plan,
     unilateral,
-    results: { dir },
-    isWhole: summary.damaged === undefined,
+    results: { dir, isWhole: summary.damaged === undefined },
     summary,
     ...(source === null ? {} : { source }),
   }

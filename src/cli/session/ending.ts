@@ -5,17 +5,16 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { besideVerdict, VERDICTS } from '../../criteria/mod.ts'
 import { storedPlan } from '../../plan/inherited.ts'
-import { findingsInJson, readShownMachines, renderLastScreen } from '../../report/mod.ts'
-import { readObserved } from '../../results/mod.ts'
-import { describeFailure } from '../../shared/system/failure.ts'
+import { findingsInJson, renderLastScreen } from '../../report/mod.ts'
 import { printJson } from '../terminal/json.ts'
 import type { Announced } from '../terminal/notices.ts'
 import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
 import { chaosOf, describeChaos, describeUnplanned } from './chaos-lines.ts'
 import { lastLinesOf, verdictOfEnd, whyOf } from './last-lines.ts'
 import type { Started } from './leftovers.ts'
-import type { SessionEnd, SessionOptions } from './session.ts'
-import { quitBy } from './session-end.ts'
+import type { Outcome } from './outcome.ts'
+import { quitBy } from './outcome.ts'
+import type { SessionOptions } from './session-options.ts'
 import { shortPath } from './short-path.ts'
 import type { Stop, StopReason } from './stop.ts'
 
@@ -29,24 +28,11 @@ export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
   readonly stop?: Stop | undefined
 }
 
-/** Returns the end with what only the result folder has: the observations and the table of the machines. The results don't depend on them. */
-export async function withFolderDetails(end: SessionEnd): Promise<SessionEnd> {
-  if (end.results === null || end.summary === null || !end.isWhole) return end
-
-  const observed = await readObserved(end.results.dir).catch(() => [])
-  try {
-    return { ...end, observed, machines: await readShownMachines(end.results.dir, end.summary) }
-  } catch (error) {
-    say(`warning: cannot show what the servers did: ${describeFailure(error).message}`)
-    return { ...end, observed }
-  }
-}
-
 /**
  * Prints the last screen: the results to standard output, then the cause, the next step and what became of the data to standard error, so
  * that they also show if only standard output is redirected, and last the verdict. `advice`: lines that the command adds to the next step.
  */
-export function tellEnd(end: SessionEnd, runId: string, command: Started, advice: readonly string[] = []): void {
+export function tellEnd(end: Outcome, runId: string, command: Started, advice: readonly string[] = []): void {
   const { json } = command
   const { exit, status } = end
   const results = json ? '' : describeResults(end, command)
@@ -74,7 +60,7 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started, advice
     return
   }
   // The run goes on, so UNFINISHED would mislead.
-  const word = end.isDetached && verdict === 'unfinished' ? { word: 'DETACHED' } : {}
+  const word = end.is === 'goes_on' && end.isDetached && verdict === 'unfinished' ? { word: 'DETACHED' } : {}
   sayVerdict({ verdict, ...word, detail: besideVerdict(end.summary, placeOf(end)), exit, json })
 }
 
@@ -99,15 +85,19 @@ function savePlan(yaml: string): string | null {
 }
 
 /** The folder and the results, after an empty line; '' if there are none. */
-function describeResults(end: SessionEnd, command: Started): string {
-  const { summary, killLogs, results, machines, unwritten } = end
+function describeResults(end: Outcome, command: Started): string {
+  const { summary, results, unwritten, details = {} } = end
+  const { killLogs, machines } = details
   // People find the folder beside the verdict. Scripts may read this line.
   const folder = results === null || canRedraw(process.stdout) ? '' : `results: ${results.dir}`
 
   // What came of --kill is part of the answer.
   const chaos = chaosOf(summary, killLogs)
   const backAfter = 'backAfter' in command ? command.backAfter : undefined
-  const lines = [...describeUnplanned(end), ...(chaos === null ? [] : [describeChaos(chaos, summary, backAfter)])]
+  const lines = [
+    ...describeUnplanned({ summary, ...details }),
+    ...(chaos === null ? [] : [describeChaos(chaos, summary, backAfter)]),
+  ]
   const ofMesh = lines.map((text) => wrapToStream(text, process.stdout)).join('\n')
 
   const screen = { machines, tellsKills: chaos !== null, toldCause: unwritten && 'FOLDER_UNWRITTEN' }
@@ -116,16 +106,16 @@ function describeResults(end: SessionEnd, command: Started): string {
 }
 
 /** The report if there is one, else what there is of the results. */
-function placeOf({ results, isWhole }: SessionEnd): string {
+function placeOf({ results }: Outcome): string {
   if (results === null) return 'no result folder'
-  return shortPath(isWhole ? path.join(results.dir, 'report.html') : results.dir)
+  return shortPath(results.isWhole ? path.join(results.dir, 'report.html') : results.dir)
 }
 
-function endDocument(runId: string | null, end: SessionEnd): object {
+function endDocument(runId: string | null, end: Outcome): object {
   const { plan, status, reason, unilateral, exit, results, summary } = end
-  const chaos = chaosOf(summary, end.killLogs)
+  const chaos = chaosOf(summary, end.details?.killLogs)
   const kills = chaos && { killed: chaos.kills[0] ?? null, kills: chaos.kills, decisionLogs: chaos.decisions }
-  const findings = summary === null ? [] : findingsInJson(summary, end.machines?.evidence)
+  const findings = summary === null ? [] : findingsInJson(summary, end.details?.machines?.evidence)
   return {
     run: runId,
     plan,

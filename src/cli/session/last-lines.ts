@@ -12,11 +12,11 @@ import { printable } from '../../shared/width.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { describeLeftFiles } from './left-files.ts'
 import { commandLine, describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
+import type { Outcome } from './outcome.ts'
 import { describeRenamed } from './renamed.ts'
 import { describeResuming } from './resume/offer.ts'
-import type { SessionEnd } from './session-end.ts'
+import { hasWorked } from './resume/resumed-run.ts'
 import { shortPath } from './short-path.ts'
-import { unconfirmedHere } from './unconfirmed.ts'
 import { hasCleaned } from './unreached.ts'
 import { describeUnwritten } from './unwritten.ts'
 
@@ -30,7 +30,7 @@ export interface LastLines {
   readonly data: readonly string[]
 }
 
-type Ended = Pick<SessionEnd, 'status' | 'reason' | 'ending' | 'exit' | 'summary' | 'additions' | 'mayGoOn'>
+type Ended = Pick<Outcome, 'is' | 'status' | 'reason' | 'ending' | 'exit' | 'summary' | 'additions'>
 
 /** For the ends of the command, which aren't ends of the plan. */
 const OWN_ENDS = {
@@ -44,7 +44,7 @@ const DATA_STAYS = 'The test data stays on the storage. To delete it, use the --
 
 /** Returns the last lines of a run. `advice`: what the command adds to the next step. `save` stores the plan for a cleanup command. */
 export function lastLinesOf(
-  end: SessionEnd,
+  end: Outcome,
   runId: string,
   command: Started,
   advice: readonly string[],
@@ -62,9 +62,9 @@ export function lastLinesOf(
   const staysForResume = resume.length > 0 && leftovers.length > 0
   const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
   const asides = [
-    ...(end.failedOutput ?? []),
+    ...(end.details?.failedOutput ?? []),
     ...(ofPlan !== null && unwritten !== null ? [printable(`${unwritten.cause} ${unwritten.step}`)] : []),
-    ...describeUnconfirmed(unconfirmedHere(end), Date.now()),
+    ...describeUnconfirmed(end.details?.unconfirmed ?? [], Date.now()),
     ...(resume.length > 0 ? [...ofHosts, ...leftovers] : []),
   ]
 
@@ -89,9 +89,9 @@ function joinedToFix(fix: string, steps: readonly string[]): readonly string[] {
 }
 
 /** Null if the plan completed, or was only accepted. */
-function endOfPlan(end: SessionEnd, command: Started): PlanEndText | null {
-  const { summary, additions = [], mayGoOn, source } = end
-  if (summary === null || mayGoOn) {
+function endOfPlan(end: Outcome, command: Started): PlanEndText | null {
+  const { summary, additions = [], source } = end
+  if (summary === null || end.is === 'goes_on') {
     const cause = whyOf(end)
     return cause === '' ? null : { cause: `${cause}.`, step: '' }
   }
@@ -104,9 +104,9 @@ function endOfPlan(end: SessionEnd, command: Started): PlanEndText | null {
 }
 
 /** Returns why the plan or the command didn't complete, as one text; empty if both did. */
-export function whyOf({ status, reason, ending = null, summary, additions = [], mayGoOn }: Ended): string {
+export function whyOf({ is, status, reason, ending = null, summary, additions = [] }: Ended): string {
   const withAdditions = (text: string): string => [text, ...additions].join('. ')
-  if (summary !== null && !mayGoOn) return withAdditions(describeEnd(summary))
+  if (summary !== null && is !== 'goes_on') return withAdditions(describeEnd(summary))
   if (status === 'interrupted' && ending !== null) return withAdditions(describeStop(ending))
   if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
   if (status === 'accepted') return ''
@@ -116,7 +116,7 @@ export function whyOf({ status, reason, ending = null, summary, additions = [], 
 }
 
 /** Null if the result folder is whole. */
-function endOfFolder({ unwritten }: SessionEnd): PlanEndText | null {
+function endOfFolder({ unwritten }: Outcome): PlanEndText | null {
   if (unwritten === undefined) return null
 
   const step = unwritten.isFull ? 'Free some space there, or use another --out.' : 'Use another --out.'
@@ -124,9 +124,10 @@ function endOfFolder({ unwritten }: SessionEnd): PlanEndText | null {
 }
 
 /** Says where the results are if `submit` couldn't write them. The agents of `run` end with it, and their launcher names what they have kept. */
-function describeCopies({ unwritten, writtenBy = [], summary }: SessionEnd, runId: string, command: Started): string[] {
+function describeCopies({ unwritten, summary }: Outcome, runId: string, command: Started): string[] {
   if (unwritten === undefined || !('peer' in command)) return []
 
+  const { writtenBy = [] } = unwritten
   const isOfAll = summary?.agents.every((name) => writtenBy.includes(name)) === true
   if (isOfAll) return ['Every agent has the results in its own result folder.']
   if (writtenBy.length > 0) return [`The results are in the own result folder of ${someOf(writtenBy)}.`]
@@ -139,19 +140,25 @@ function describeCopies({ unwritten, writtenBy = [], summary }: SessionEnd, runI
 }
 
 /** What a good run has left, it has announced. So only a bad one says that nothing is left. */
-function describeData(end: SessionEnd, leftovers: readonly string[]): string[] {
+function describeData(end: Outcome, leftovers: readonly string[]): string[] {
   const left = [...(end.aftermath?.data ?? []), ...leftovers]
-  const isGood = end.status === 'accepted' || (end.status === 'completed' && VERDICTS[verdictOfEnd(end)].exit === 0)
-  if (left.length > 0 || isGood || end.mayGoOn) return [...describeDeleted(end), ...left]
+  const isGood = end.status === 'completed' && VERDICTS[verdictOfEnd(end)].exit === 0
+  if (left.length > 0 || isGood || end.is === 'goes_on') return [...describeDeleted(end), ...left]
 
-  if (end.hasWrittenNothing) return ['Nothing was written.']
+  if (hasOnlyValidated(end)) return ['Nothing was written.']
   const isToldByPlan = end.commandHandlesData !== true
   if (end.aftermath?.isRemoved || (isToldByPlan && hasCleanedLast(end))) return ['The test data was removed.']
   return isToldByPlan && keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
 }
 
+/** A validation removes its own probes. */
+function hasOnlyValidated({ source: plan, summary }: Outcome): boolean {
+  if (plan === undefined || plan.cleanupRun !== undefined || plan.resumesAt !== undefined) return false
+  return summary?.status === 'aborted' && !hasWorked(plan, summary)
+}
+
 /** The result of a run that only deletes. Results don't count the data whose names only its kind of stage knows. */
-function describeDeleted({ summary }: SessionEnd): string[] {
+function describeDeleted({ summary }: Outcome): string[] {
   if (summary?.outline.removal === undefined) return []
 
   const deletes = summary.stages.flatMap(({ ops }) => ops.filter(({ op }) => op === 'delete'))
@@ -159,13 +166,13 @@ function describeDeleted({ summary }: SessionEnd): string[] {
   return deleted === 0 ? [] : [`The cleanup has deleted ${plural(deleted, 'prepared or put object')}.`]
 }
 
-function keepsData({ summary, source }: SessionEnd): boolean {
+function keepsData({ summary, source }: Outcome): boolean {
   const hasPut = summary?.stages.some(({ ops }) => ops.some(({ op, count }) => op === 'put' && count > 0))
   const isStored = summary?.storage.some(({ uri }) => kindOf(uri) !== 'nothing')
   return hasPut === true && isStored === true && source?.stages.every(({ cleans }) => !cleans) === true
 }
 
-function hasCleanedLast({ summary, source }: SessionEnd): boolean {
+function hasCleanedLast({ summary, source }: Outcome): boolean {
   const last = summary?.stages.at(-1)
   return last !== undefined && hasCleaned(last) && source?.stages[last.sequence - 1]?.cleans === true
 }
@@ -174,9 +181,9 @@ function hasCleanedLast({ summary, source }: SessionEnd): boolean {
  * Returns the verdict for a command's last line, which is usually that of the summary. It is `data_lost` if the exit code says so, and else
  * `unfinished` if the plan may still run. Without a summary, it is `unfinished` or `failed`.
  */
-export function verdictOfEnd({ status, exit, summary, mayGoOn }: Ended): Verdict {
+export function verdictOfEnd({ is, status, exit, summary }: Ended): Verdict {
   if (exit === EXIT_DATA_LOST) return 'data_lost'
-  if (mayGoOn) return 'unfinished'
+  if (is === 'goes_on') return 'unfinished'
   const isOpen = exit === EXIT_INTERRUPTED || exit === EXIT_OUT_OF_REACH || status === 'aborted'
   if (summary === null) return isOpen || status === 'completed' ? 'unfinished' : 'failed'
   return summary.verdict

@@ -3,53 +3,32 @@
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
 import type { Leftover, RunSummary } from '../../criteria/mod.ts'
-import { writeReport } from '../../report/mod.ts'
-import { rebuildWithLeft, withLeft } from '../../results/mod.ts'
 import { localPath } from '../../shared/schemes.ts'
-import { describeFailure } from '../../shared/system/failure.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import { printable } from '../../shared/width.ts'
 import { splitPlace } from '../../work/bucket-names.ts'
 import { hasLauncher } from '../arguments/where.ts'
-import { say } from '../terminal/say.ts'
 import { cleanupLine, commandLine, type Started } from './leftovers.ts'
+import type { Outcome } from './outcome.ts'
 import { ownFolderName } from './own-folders.ts'
-import type { SessionEnd } from './session-end.ts'
 
 /** Describes a run's own folder that stays. */
 export function leftFolder(folder: string): Leftover {
   return { folder: `file://${asFolder(path.dirname(folder))}`, names: [`${path.basename(folder)}/`] }
 }
 
-/** Returns the end with a summary that says what stays, so that the run is DOUBTFUL at best. It also updates the result folder. */
-export async function withLeftFiles(end: SessionEnd): Promise<SessionEnd> {
-  const { summary: given, results, isWhole, aftermath } = end
-  const left = [...locksLeft(end), ...(aftermath?.left ?? [])]
-  if (given === null || left.length === 0) return end
-  if (results === null || !isWhole) return { ...end, summary: withLeft(given, left) }
-
-  try {
-    const summary = await rebuildWithLeft(results.dir, left)
-    await writeReport(results.dir, summary)
-    return { ...end, summary }
-  } catch (error) {
-    say(`warning: cannot update the results: ${describeFailure(error).message}`)
-    return { ...end, summary: withLeft(given, left) }
-  }
-}
-
-/** Those in the run's own folder go with that folder, or stay with it. */
-function locksLeft({ left = [], aftermath, summary }: SessionEnd): Leftover[] {
+/** Returns the lock files that stay. Those in the run's own folder go with that folder, or stay with it. */
+export function locksLeft({ locks = [], aftermath, summary }: Outcome): Leftover[] {
   const isOwnFolderTold = aftermath !== undefined && (aftermath.isRemoved || aftermath.left !== undefined)
   const own = `/${ownFolderName(summary?.run ?? '')}/`
-  return left.filter(({ folder }) => !isOwnFolderTold || !folder.includes(own))
+  return locks.filter(({ folder }) => !isOwnFolderTold || !folder.includes(own))
 }
 
 /**
  * Returns lines that name the lock files and empty folders that stay, with the commands that remove them. `offersCleanup`: the screen has
  * a `--cleanup-run` command already, which removes the lock files too.
  */
-export function describeLeftFiles(end: SessionEnd, runId: string, command: Started, offersCleanup: boolean): string[] {
+export function describeLeftFiles(end: Outcome, runId: string, command: Started, offersCleanup: boolean): string[] {
   const folders = end.aftermath?.isRemoved === true ? [] : describeEmptyFolders(end.summary)
   const locks = locksLeft(end)
   if (locks.length === 0 || offersCleanup) return folders

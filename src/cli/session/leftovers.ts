@@ -18,8 +18,9 @@ import { type Options, PORT_DEFAULT, run, verify } from '../arguments/command-ta
 import { hosts } from '../arguments/common-flags.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import type { Outcome } from './outcome.ts'
+import { lacksObjects } from './outcome.ts'
 import { type Left, leavesOf, ownDataLeft, withOwnFolders } from './own-data.ts'
-import type { SessionEnd } from './session.ts'
 import { hasCleaned, isReached, lacksReports, mayWorkOn, unreachedAgents } from './unreached.ts'
 
 /** The command line that started or followed the plan. */
@@ -32,14 +33,14 @@ export type SavePlan = (yaml: string) => string | null
  * Returns lines that say what a run has left on the storage, and the command that deletes it. None if the plan ended as it announced, or
  * wrote nothing. `save` stores the plan for that command if there is no result folder.
  */
-export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
+export function describeLeftovers(end: Outcome, runId: string, command: Started, save?: SavePlan): string[] {
   if (end.commandHandlesData) return []
 
   const { source: plan, summary } = end
-  const hasStarted = end.results !== null || summary !== null || end.lacksObjects === true
+  const hasStarted = end.results !== null || summary !== null || lacksObjects(end)
   // A cleanup would find nothing of the run there.
   const isOtherStorage = summary?.stages[0]?.agents.some(({ code }) => code === 'OTHER_STORAGE')
-  if (plan === undefined || !hasStarted || end.mayGoOn || isOtherStorage) return []
+  if (plan === undefined || !hasStarted || end.is === 'goes_on' || isOtherStorage) return []
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
   const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
@@ -82,13 +83,13 @@ export function commandLine(words: readonly string[]): string {
 }
 
 /** The command that deletes what a run has left. `folder`: its results. `cleaned`: the end of its cleanup, if that was a run of its own. */
-export function cleanupLine(folder: string, end: SessionEnd, runId: string, command: Started, cleaned = end): string {
+export function cleanupLine(folder: string, end: Outcome, runId: string, command: Started, cleaned = end): string {
   const words = cleanupWords(path.join(folder, 'plan.yaml'), end, runId, command, false)
   return commandLine([...words, ...longerWaitAfter(cleaned)])
 }
 
 /** If a cleanup has given up on a listing that lags, returns the flag with which the next one waits ten times as long. */
-function longerWaitAfter({ summary }: SessionEnd): string[] {
+function longerWaitAfter({ summary }: Outcome): string[] {
   const lag = summary?.stages.flatMap(({ causes }) => causes).find(({ code }) => code === 'LISTING_LAGS')
   return lag === undefined ? [] : ['--set', `op_timeout=${10 * Number(lag.values.seconds)}s`]
 }
@@ -108,7 +109,7 @@ function verifyWords(folder: string, command: Started): string[] {
 }
 
 /** What the plan has prepared and put. */
-function objectsLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => boolean): Left[] {
+function objectsLeft(plan: Plan, end: Outcome, outlives: (place: string) => boolean): Left[] {
   const { summary } = end
   const agents = agentsIn(end) ?? ['']
   const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
@@ -158,7 +159,7 @@ function unaskedAgents({ outline, stages }: Plan, summary: RunSummary | null): s
 }
 
 /** A resumed plan knows its agents even without results. */
-function agentsIn({ summary, source }: SessionEnd): readonly string[] | undefined {
+function agentsIn({ summary, source }: Outcome): readonly string[] | undefined {
   if (summary !== null) return summary.agents
   return source?.resumesAt !== undefined && source.wanted.kind === 'names' ? source.wanted.names : undefined
 }
@@ -320,19 +321,19 @@ function hasOwnFiles(plan: Plan, [agent = '']: readonly string[]): boolean {
 }
 
 /** A cleanup that lacked agents is repeated with them. */
-function agentsWanted(end: SessionEnd): number | undefined {
+function agentsWanted(end: Outcome): number | undefined {
   const agents = agentsIn(end)
   return agents && agents.length + absentFrom(end.source?.outline.removal ?? {}, agents).length
 }
 
 /** Without this number, the cleanup of a plan that names its agents would wait for those that were lost. */
-function remainingNamed({ source, summary }: SessionEnd): string | null {
+function remainingNamed({ source, summary }: Outcome): string | null {
   const lost = summary === null ? [] : lostAgents(summary)
   const remaining = (summary?.agents.length ?? 0) - lost.length
   return source?.wanted.kind === 'names' && lost.length > 0 && remaining > 0 ? `${remaining}` : null
 }
 
-function cleanupWords(plan: string, end: SessionEnd, runId: string, command: Started, needsAll: boolean): string[] {
+function cleanupWords(plan: string, end: Outcome, runId: string, command: Started, needsAll: boolean): string[] {
   const { secretFile } = command
   const cleanupRun = command.cleanupRun ?? runId
   const agents = agentsWanted(end)?.toString() ?? command.agents?.toString() ?? null

@@ -5,7 +5,8 @@ import { kinds, type StageKind } from '../../plan/kinds/mod.ts'
 import { type Plan, type PlanStage, withLeftBehind } from '../../plan/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import { localPath } from '../../shared/schemes.ts'
-import type { SessionEnd } from './session.ts'
+import type { Outcome } from './outcome.ts'
+import { lacksObjects } from './outcome.ts'
 import { hasCleaned, unreachedAgents } from './unreached.ts'
 
 export interface Left {
@@ -15,7 +16,7 @@ export interface Left {
 }
 
 type Leaves = NonNullable<StageKind['leaves']>
-type Run = Pick<SessionEnd, 'summary' | 'planId'>
+type Run = Pick<Outcome, 'summary' | 'planId'>
 
 /**
  * Returns the `leaves` of a stage's kind: the description of data that the stage may leave on the storage under names that only the result
@@ -30,7 +31,7 @@ export function leavesOf(stage: PlanStage, summary: RunSummary | null): Leaves |
  * Returns a sentence, with its places, for each kind of stage whose own data may still be on the storage after this end. `outlives` tells
  * whether a place still exists after the run.
  */
-export function ownDataLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => boolean): Left[] {
+export function ownDataLeft(plan: Plan, end: Outcome, outlives: (place: string) => boolean): Left[] {
   const { summary } = end
   // Only the agents know which names are devices on their hosts.
   const devices = summary?.storage.filter(({ fileSystem, device }) => fileSystem === '' && device.startsWith('/')) ?? []
@@ -44,20 +45,21 @@ export function ownDataLeft(plan: Plan, end: SessionEnd, outlives: (place: strin
     const places = [...new Set(all)].filter((place) => outlives(place) && !isDevice(place))
     if (places.length === 0) return []
 
-    const isUnknown = leaves.folder === undefined && end.results === null && end.lacksObjects !== true
+    const isUnknown = leaves.folder === undefined && end.results === null && !lacksObjects(end)
     const unknown = isUnknown ? " Without a result folder, the command below can't find these files." : ''
     return { sentence: `${leaves.what} may stay: ${someOf(places)}.${unknown}`, places, isEvidence: leaves.isEvidence }
   })
 }
 
 /** Without a quorum, the stage that was running may be missing from the results. */
-function begunStages({ stages, resumesAt }: Plan, { summary, lacksObjects }: SessionEnd): readonly PlanStage[] {
-  if (summary === null) return lacksObjects ? stages.slice(0, resumesAt) : stages
+function begunStages({ stages, resumesAt }: Plan, end: Outcome): readonly PlanStage[] {
+  const { summary } = end
+  if (summary === null) return lacksObjects(end) ? stages.slice(0, resumesAt) : stages
   return stages.slice(0, summary.stages.length + (summary.status === 'quorum_lost' ? 1 : 0))
 }
 
 /** False if the data is known to be gone, or stays as the plan has announced. */
-function mayStay({ position }: PlanStage, leaves: Leaves, plan: Plan, { summary, status }: SessionEnd): boolean {
+function mayStay({ position }: PlanStage, leaves: Leaves, plan: Plan, { summary, status }: Outcome): boolean {
   if (summary === null) return true
 
   const cleanupAt = plan.stages.findIndex((stage) => stage.cleans && stage.position > position)
@@ -119,7 +121,7 @@ function plansThatRan(position: number, planId: string, summary: RunSummary | nu
  * Returns the plan's YAML with the folders that its begun stages have made added as `left_behind`, so that `--cleanup-run` finds them
  * without the result folder.
  */
-export function withOwnFolders(yaml: string, end: SessionEnd): string {
+export function withOwnFolders(yaml: string, end: Outcome): string {
   const { source: plan, summary } = end
   if (plan === undefined || plan.stages.every((stage) => leavesOf(stage, summary) === undefined)) return yaml
 

@@ -7,14 +7,14 @@ import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { say } from '../terminal/say.ts'
 import { foldersOfSamePlan } from './earlier-results.ts'
-import type { SessionEnd } from './session.ts'
+import type { Heard } from './outcome.ts'
 
 /**
  * Returns `end` with the exit code for lost data if another, partial result folder of the same plan shows a loss, and tells the user;
  * otherwise `end` as it is. Only the command that followed a cut-off agent may have heard of its wrong data, and that still decides the
  * verdict.
  */
-export async function withLossInPartial(end: SessionEnd): Promise<SessionEnd> {
+export async function withLossInPartial(end: Heard): Promise<Heard> {
   if (end.results === null || end.exit === EXIT_DATA_LOST) return end
 
   const whole = path.resolve(end.results.dir)

@@ -5,12 +5,12 @@ import { effectsOf } from '../../work/kinds/effects.ts'
 import { putNames } from '../../work/objects/collections.ts'
 import { placesOf } from '../../work/objects/glob.ts'
 import { commandLine } from './leftovers.ts'
-import type { SessionEnd } from './session-end.ts'
+import type { Outcome } from './outcome.ts'
 import { lacksReports } from './unreached.ts'
 
 /** Returns a sentence, and the command that finds those names. None if each agent has finished its renames, or the run's folder is gone. */
-export function describeRenamed({ source: plan, summary, aftermath, mayGoOn }: SessionEnd): string[] {
-  if (plan === undefined || summary === null || mayGoOn || aftermath?.isRemoved) return []
+export function describeRenamed({ is, source: plan, summary, aftermath }: Outcome): string[] {
+  if (plan === undefined || summary === null || is === 'goes_on' || aftermath?.isRemoved) return []
 
   const cutShort = summary.stages.filter(lacksReports).flatMap(({ sequence }) => plan.stages[sequence - 1] ?? [])
   const works = cutShort.flatMap((stage) => summary.agents.map((agent) => stage.workFor(agent, summary.agents)))

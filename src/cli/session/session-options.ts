@@ -14,15 +14,25 @@ export interface Watcher extends ServerWatcher {
   overruled(sequence: number): void
 }
 
-/** The agents that a command has started on its own machine. They end with it. */
-export interface ChildAgents {
+/** Where the agents of a plan come from. That decides how long a session waits for silent ones. */
+export type Peers = Nodes | Children | OnHosts
+
+/** The user has started them. The session waits as long as the plan can run. */
+interface Nodes {
+  readonly are: 'nodes'
+}
+
+/** The command has started them on its own machine, and they end with it. The session waits while they live. */
+interface Children {
+  readonly are: 'children'
   /** The plan has no other agents. Under srun it has. */
   readonly areAll: boolean
   isAnyAlive(): boolean
 }
 
-/** Asks the hosts of a run about their agents, while none is heard. */
-export interface HostWatch {
+/** A launcher asks their hosts about them while none is heard. The session waits until that launcher gives up. */
+export interface OnHosts {
+  readonly are: 'on_hosts'
   /** Call it for each document of an agent. */
   heard(): void
   /** Its reason is `ended` if all agents have ended and none knew more than the command, and otherwise `unreachable`. */
@@ -35,6 +45,8 @@ export interface SessionOptions {
   readonly plan: Plan
   /** What the agents are told beside the plan, and for a resumed plan its whole past. Default: this version. */
   readonly noted?: { readonly note: PlanNote; readonly past?: Past } | undefined
+  readonly peers: Peers
+  /** The number of agents in place of the plan's own; null to keep that. */
   readonly agents: number | null
   /** Names of the agents that were started for this plan. */
   readonly names?: readonly string[]
@@ -51,13 +63,13 @@ export interface SessionOptions {
   readonly watcher?: Watcher | undefined
   /** The machines of `--servers`. The session finishes their reading. */
   readonly servers?: ServerReading | null | undefined
-  /** Only if the command is the parent of agents. It waits for them while they live; for others, as long as the plan can run. */
-  readonly children?: ChildAgents
-  /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
-  readonly quitBeforeStart: boolean
   /** Fires if a peer has failed to start. The session then rejects with its reason. */
   readonly failed?: AbortSignal
-  /** Only if the agents are on hosts. They judge a silence too: only `gaveUp` ends the wait for a plan that was accepted. */
-  readonly hosts?: HostWatch
-  readonly onStarted: () => void
+  /** Called when the plan is accepted. */
+  readonly onStarted?: () => void
+}
+
+/** Tells whether all agents of the plan end with the command. */
+export function areAllChildren({ peers }: SessionOptions): boolean {
+  return peers.are === 'children' && peers.areAll
 }

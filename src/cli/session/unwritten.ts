@@ -13,6 +13,8 @@ export interface Unwritten {
   /** What the system has answered. */
   readonly why: string
   readonly isFull: boolean
+  /** The agents that have confirmed that their own result folders are whole. */
+  readonly writtenBy?: readonly string[]
 }
 
 /** Keeps what the user needs of an error from writing a result folder below `out`. */

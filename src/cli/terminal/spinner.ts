@@ -8,7 +8,7 @@ import { canRedraw, say, sayThrough } from './say.ts'
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏']
 const FRAME_MS = 200
 /** After this time, the user is told why the command hasn't ended yet. */
-const TELL_AFTER_MS = 5000
+export const TELL_AFTER_MS = 5000
 
 /** Returns the spinner's character for the time `now`, in ms. */
 export function spinnerAt(now: number): string {

@@ -43,16 +43,22 @@ export function withUnwritten(summary: RunSummary, why: string): RunSummary {
   return withRunCauses(summary, 'complete', [causeOf('FOLDER_UNWRITTEN', { reason: why })])
 }
 
-/**
- * Returns a copy of a summary whose check `complete` and verdict say that two decision logs differ. It is for results whose folder can't be
- * made again.
- */
-export function withDisagreement(summary: RunSummary, disagreement: Disagreement): RunSummary {
-  return withRunCauses(summary, 'complete', [causeOf('DECISIONS_DIFFER', disagreement)])
+/** What a command learns about a run after its end. */
+export interface LateFacts {
+  /** The agents whose processes have ended, although they hadn't confirmed the abort. */
+  readonly stopped: readonly string[]
+  /** What stays on the storage, although the run has announced its removal. */
+  readonly left: Leftover[]
+  /** Where two decision logs differ; null if none do. */
+  readonly disagreement: Disagreement | null
 }
 
-/** Returns a copy of a summary whose check `cleaned_up` and verdict say what the run has left. It is for results without a whole folder. */
-export function withLeft(summary: RunSummary, left: Leftover[]): RunSummary {
+/** Returns a copy of a summary whose checks and verdict have these facts. It is for results whose folder can't be made again. */
+export function withLateFacts(given: RunSummary, { stopped, left, disagreement }: LateFacts): RunSummary {
+  const mayStillWork = given.mayStillWork?.filter(({ agent }) => !stopped.includes(agent))
+  let summary: RunSummary = { ...given, ...(mayStillWork && { mayStillWork }) }
+  if (disagreement !== null) summary = withRunCauses(summary, 'complete', [causeOf('DECISIONS_DIFFER', disagreement)])
+  if (left.length === 0) return summary
   return withRunCauses({ ...summary, outline: { ...summary.outline, left } }, 'cleaned_up', leftCauses({ left }))
 }
 

@@ -3,12 +3,11 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { Damage, Leftover, RunSummary } from '../../criteria/mod.ts'
+import type { Damage, RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import { hasAddedWork } from './added-work.ts'
 import { readReports } from './agent-report.ts'
-import { damageError, withDamage, withDisagreement, withLeft } from './damage.ts'
-import type { Disagreement } from './decision-logs.ts'
+import { damageError, type LateFacts, withDamage, withLateFacts } from './damage.ts'
 import { readEditions, removeEditions } from './editions/edition-journal.ts'
 import { readHeard } from './heard-log.ts'
 import { hasEnded, type Inspected, inspect } from './inspect.ts'
@@ -65,29 +64,21 @@ async function needsUnpacking(dir: string, { summary, restorable }: Inspected): 
   return !hasEnded(summary) || lacksDecisions || (await isJournalAhead(dir))
 }
 
-/** Makes the results again, now that two decision logs are known to differ. The outline keeps that for later rebuilds. Throws ResultsError. */
-export async function rebuildWithDisagreement(dir: string, disagreement: Disagreement): Promise<RunSummary> {
-  const found = await inspect(dir)
-  if (found.lost.length > 0) return withDisagreement(await damagedSummary(dir, found), disagreement)
-  return await shownSummary(dir, await rebuild(dir, { ...found, outline: { ...found.outline, disagreement } }))
-}
-
-/** Makes the results again, now that it is known what the run has left. The outline keeps that for later rebuilds. Throws ResultsError. */
-export async function rebuildWithLeft(dir: string, left: Leftover[]): Promise<RunSummary> {
-  const found = await inspect(dir)
-  if (found.lost.length > 0) return withLeft(await damagedSummary(dir, found), left)
-  const outline = { ...found.outline, left: [...(found.outline?.left ?? []), ...left] }
-  return await shownSummary(dir, await rebuild(dir, { ...found, outline }))
-}
-
 /**
- * Makes the results of a plan that didn't complete again, with all reports that the folder has, and now that the agents `stopped` are known
- * to have ended. The summary keeps that for later rebuilds. Throws ResultsError.
+ * Makes the results again, with these facts and all reports that the folder has. The outline and the summary keep the facts for later
+ * rebuilds. Throws ResultsError.
  */
-export async function rebuildWithStopped(dir: string, stopped: readonly string[]): Promise<RunSummary> {
+export async function rebuildWithLateFacts(dir: string, facts: LateFacts): Promise<RunSummary> {
   const found = await inspect(dir)
-  if (found.lost.length > 0) return await damagedSummary(dir, found)
-  return await shownSummary(dir, await rebuild(dir, found, undefined, [], stopped))
+  if (found.lost.length > 0) return withLateFacts(await damagedSummary(dir, found), facts)
+
+  const { stopped, left, disagreement } = facts
+  const outline = {
+    ...found.outline,
+    ...(left.length > 0 && { left: [...(found.outline.left ?? []), ...left] }),
+    ...(disagreement !== null && { disagreement }),
+  }
+  return await shownSummary(dir, await rebuild(dir, { ...found, outline }, undefined, [], stopped))
 }
 
 /** The summary of a folder, with `damaged` if a file isn't whole. It writes nothing. Throws ResultsError. */

@@ -17,8 +17,8 @@ import path from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Options } from '../../../src/cli/arguments/command-table.ts'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
+import { sayAftermath } from '../../../src/cli/launch/end-run.ts'
 import { runOnPeers } from '../../../src/cli/launch/flow.ts'
-import { sayAftermath } from '../../../src/cli/launch/leave-and-tell.ts'
 import { LooseEnds } from '../../../src/cli/launch/loose-ends.ts'
 import { abortRun } from '../../../src/cli/launch/remote/abort-run.ts'
 import { attachWith } from '../../../src/cli/launch/remote/attach-hosts.ts'
@@ -26,8 +26,8 @@ import { programFor } from '../../../src/cli/launch/remote/program.ts'
 import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
 import { HostPeers } from '../../../src/cli/launch/remote/run-hosts.ts'
 import { loadRun } from '../../../src/cli/launch/remote/run-state.ts'
+import { type Outcome, quitBy } from '../../../src/cli/session/outcome.ts'
 import { followSession } from '../../../src/cli/session/session.ts'
-import { quitBy, type SessionEnd } from '../../../src/cli/session/session-end.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { readSummary } from '../../../src/results/folder/reader.ts'
 import { rebuildResults } from '../../../src/results/folder/rebuild.ts'
@@ -100,7 +100,7 @@ const COMPLETED = { status: 'completed', exit: 0, isWhole: true } as const
 const LOST = { status: 'lost', reason: 'lost all peers', exit: 3 } as const
 
 interface Script {
-  readonly end?: Partial<SessionEnd>
+  readonly end?: Partial<Outcome> & { readonly isWhole?: boolean }
   readonly flags?: readonly string[]
   /** Runs while the peers are there. */
   readonly meanwhile?: () => unknown
@@ -109,7 +109,7 @@ interface Script {
 }
 
 /** Null: the run has failed before its plan started. */
-async function start(launcher: FakeLauncher, script: Script = {}): Promise<SessionEnd | null> {
+async function start(launcher: FakeLauncher, script: Script = {}): Promise<Outcome | null> {
   let hasStarted = false
   vi.mocked(followSession).mockImplementation(async ({ failed = never, onStarted }) => {
     const ready = () => peerFolders().filter((peer) => existsSync(`${peer}/key`)).length === TARGETS.length
@@ -119,7 +119,7 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Sessi
       isOver = true
     })
     hasStarted = true
-    onStarted()
+    onStarted?.()
     const lines = readFileSync(`${SAMPLE}/decisions.jsonl`, 'utf8').split(/(?<=\n)/)
     const dir = `${folder}/out/${RESULTS}`
     const write = (results: string) => {
@@ -137,7 +137,8 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Sessi
       writeFileSync(`${own}/op_log.tsv.zst`, TARGETS[at] ?? '')
     }
     await script.meanwhile?.()
-    return { ...quitBy('SIGINT'), plan: 1, results: { dir }, ...(script.end ?? COMPLETED) }
+    const { isWhole = false, ...end } = script.end ?? COMPLETED
+    return { ...quitBy('SIGINT'), plan: 1, results: { dir, isWhole }, ...end } as Outcome
   })
   const { options: command } = commandOf(
     '--kubernetes',
@@ -150,7 +151,7 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Sessi
   const run = { command, runId: 'sample', plan, inputs: [] }
   const peers = new HostPeers(run, launcher, script.flags === undefined ? [ownFolder()] : [])
   // This stands for the last screen.
-  const onEnd = ({ aftermath }: SessionEnd) => aftermath && sayAftermath(aftermath)
+  const onEnd = ({ aftermath }: Outcome) => aftermath && sayAftermath(aftermath)
   return await runOnPeers(peers, run, { stop, onEnd }).catch((error: unknown) => {
     if (hasStarted) throw error
     return null

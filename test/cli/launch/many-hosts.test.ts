@@ -3,8 +3,8 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { StartProgress } from '../../../src/cli/launch/kubernetes/pod-start.ts'
 import { leavePeers, type PeerToLeave } from '../../../src/cli/launch/leave.ts'
-import type { SessionEnd } from '../../../src/cli/session/session.ts'
-import { newAftermath } from '../../../src/cli/session/session-end.ts'
+import type { Outcome } from '../../../src/cli/session/outcome.ts'
+import { newAftermath } from '../../../src/cli/session/outcome.ts'
 
 afterEach(() => vi.useRealTimers())
 
@@ -44,7 +44,7 @@ it.each([
     resultFolders: never,
     remove: never,
   }
-  const end = { status, summary: { stages: [{ excluded }] } } as unknown as SessionEnd
+  const end = { status, summary: { stages: [{ excluded }] } } as unknown as Outcome
   const hasLeft = vi.fn()
   void leavePeers([peer], { started: 'yes', end, aftermath: newAftermath() }).then(hasLeft)
 

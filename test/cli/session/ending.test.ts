@@ -6,7 +6,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
 import { tellEnd } from '../../../src/cli/session/ending.ts'
 import { whyOf } from '../../../src/cli/session/last-lines.ts'
-import { quitBy, type SessionEnd } from '../../../src/cli/session/session-end.ts'
+import { type Outcome, quitBy } from '../../../src/cli/session/outcome.ts'
 import { describeAwaitedStop } from '../../../src/cli/session/unconfirmed.ts'
 import { tellNotices } from '../../../src/cli/terminal/notices.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
@@ -17,7 +17,7 @@ import { Screen } from '../terminal/screen.ts'
 
 afterEach(() => void vi.restoreAllMocks().unstubAllEnvs())
 
-function printed(end: Partial<SessionEnd>, after = (): void => {}): { stdout: string; all: string } {
+function printed(end: Partial<Outcome>, after = (): void => {}): { stdout: string; all: string } {
   const texts = { stdout: '', all: '' }
   for (const stream of [process.stdout, process.stderr]) {
     vi.spyOn(stream, 'write').mockImplementation((text) => {
@@ -26,7 +26,7 @@ function printed(end: Partial<SessionEnd>, after = (): void => {}): { stdout: st
       return true
     })
   }
-  tellEnd({ ...quitBy('SIGINT'), ...end }, 'run', run.schema.parse({}).options)
+  tellEnd({ ...quitBy('SIGINT'), ...end } as Outcome, 'run', run.schema.parse({}).options)
   after()
   return texts
 }
@@ -47,8 +47,8 @@ it.each([
 })
 
 it('a command that only stops watching is detached, unless the plan has lost data', () => {
-  expect(lastLine(printed({ isDetached: true }).all)).toMatch(/^DETACHED /)
-  expect(lastLine(printed({ isDetached: true, exit: 8 }).all)).toMatch(/^DATA LOST /)
+  expect(lastLine(printed({ is: 'goes_on', isDetached: true }).all)).toMatch(/^DETACHED /)
+  expect(lastLine(printed({ is: 'goes_on', isDetached: true, exit: 8 }).all)).toMatch(/^DATA LOST /)
 })
 
 it.each([
@@ -66,7 +66,7 @@ it('an abort only promises a time if the agents that have answered are a majorit
 
 it('the verdict is printed again after a late warning', () => {
   const summary = summaryOf(planOf('type: execute, expect: { ops_above: 99 }'), [gets(10)])
-  const end = { status: 'completed', exit: 7, summary, results: { dir: 'results/a' }, isWhole: true } as const
+  const end = { status: 'completed', exit: 7, summary, results: { dir: 'results/a', isWhole: true } } as const
   const { all } = printed(end, () => {
     say('warning: a host is gone')
     repeatVerdict()
@@ -97,13 +97,13 @@ it.each([
   const last = { aborted: 'c was lost', excluded: [{ name: 'c', reason: 'dead' }] } as const
   const yaml = `${key}\n${planOf('type: execute')}`
   const summary = summaryOf(yaml, [gets(10)], { agents: ['a', 'b', 'c'], status: 'aborted', last })
-  const why = whyOf({ status: 'aborted', reason: '', exit: 1, summary })
+  const why = whyOf({ is: 'ended', status: 'aborted', reason: '', exit: 1, summary })
 
   expect(why).toMatch(/survives such a loss|Run the command again/)
   expect(why.includes('--set barrier')).toBe(takesFlag)
 })
 
-function withoutFolder(): Partial<SessionEnd> {
+function withoutFolder(): Partial<Outcome> {
   const prepare = '{ order: 0, type: prepare, ensure_objects: [{ count: 1, size: 1 }] }'
   const yaml = `target: file:///mnt/test/\ndistributed: { stages: [${prepare}, { order: 1, type: cleanup }] }\n`
   const summary = summaryOf(yaml, [{ seconds: 1 }], { status: 'aborted', last: { aborted: 'cancelled' } })
@@ -129,12 +129,19 @@ it('names the cause that a launcher has added to the reason of the results', () 
   })
   const reason = 'lost all peers. Slurm ended job 9 at its time limit'
   expect(
-    whyOf({ status: 'lost', exit: 3, reason, summary, additions: ['Slurm ended job 9 at its time limit'] }),
+    whyOf({
+      is: 'ended',
+      status: 'lost',
+      exit: 3,
+      reason,
+      summary,
+      additions: ['Slurm ended job 9 at its time limit'],
+    }),
   ).toContain(reason)
 })
 
 it('names its --attach if the plan may go on, also with the results of a minority', () => {
   const summary = summaryOf(planOf('type: execute'), [gets(1)], { status: 'quorum_lost' })
-  const { all } = printed({ status: 'lost', exit: 6, mayGoOn: true, reason: 'use --attach', summary })
+  const { all } = printed({ is: 'goes_on', status: 'lost', exit: 6, reason: 'use --attach', summary })
   expect([all, lastLine(all)]).toEqual([expect.stringContaining('use --attach'), expect.stringMatching(/^UNFINISHED/)])
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
-import { quitBy } from '../../../src/cli/session/session-end.ts'
+import { quitBy } from '../../../src/cli/session/outcome.ts'
 import type { RunSummary, StageSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'
 import { integrityFolder } from '../../../src/work/kinds/integrity/folder.ts'
@@ -20,10 +20,10 @@ function linesAfter(...stages: readonly string[]): string[] {
 
 function linesOf(yaml: string, summary: RunSummary): string[] {
   const status = summary.status === 'completed' ? 'completed' : 'aborted'
-  const end = { status, plan: 1, reason: '', unilateral: false, exit: 130, isWhole: true } as const
+  const end = { is: 'ended', status, plan: 1, reason: '', unilateral: false, exit: 130 } as const
   const { options } = parseCommandLine(['run', 'plan.yaml'], {}) as { options: Started }
   return describeLeftovers(
-    { ...end, results: { dir: 'out' }, summary, planId: 'id', source: parsePlan(yaml) },
+    { ...end, results: { dir: 'out', isWhole: true }, summary, planId: 'id', source: parsePlan(yaml) },
     'r',
     options,
   )
@@ -147,7 +147,7 @@ it('offers the command after a refused resume only if objects are gone', () => {
   const source = { ...parsePlan(FILLS), resumesAt: 2, wanted: { kind: 'names', names: ['a', 'b'] } } as const
   const { options } = parseCommandLine(['run', '--resume', '/old'], {}) as { options: Started }
   const linesIf = (lacksObjects: boolean) =>
-    describeLeftovers({ ...quitBy('SIGINT'), status: 'rejected', source, lacksObjects }, 'r', options)
+    describeLeftovers({ ...quitBy('SIGINT'), is: 'refused', status: 'rejected', source, lacksObjects }, 'r', options)
 
   expect(linesIf(true)[1]).toBe('  paceline run /old/plan.yaml --cleanup-run r --agents 2')
   expect(linesIf(false)).toEqual([])

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
 import { describeLeftovers } from '../../../src/cli/session/leftovers.ts'
-import type { SessionEnd } from '../../../src/cli/session/session.ts'
+import type { Outcome } from '../../../src/cli/session/outcome.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { planOfCheck } from '../../../src/plan/kinds/consistency/check-plan.ts'
 import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
@@ -230,7 +230,7 @@ it.each([
 ])('an aborted run on %s says what it has left', (target, lines) => {
   const yaml = planOf('', target)
   const summary = summaryOf(yaml, [work(report('a', [broken]))], { status: 'aborted' })
-  const end = { status: 'aborted', summary, source: parsePlan(yaml), planId: 'p', results: null } as SessionEnd
+  const end = { status: 'aborted', summary, source: parsePlan(yaml), planId: 'p', results: null } as Outcome
   expect(describeLeftovers(end, 'id', run.schema.parse({}).options).join('\n')).toMatch(lines)
 })
 

@@ -83,7 +83,7 @@ async function start(
   const tell: typeof tellEnd = (end, runId, started) => {
     const denial = adviceOnDenial(end, places)
     const hasBegun = (end.summary?.stages.length ?? 0) > 1
-    if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, denial)
+    if (end.results === null || end.is === 'goes_on' || !hasBegun) return show(end, runId, started, denial)
 
     // `linesOnKept` has the command that deletes the data.
     const kept = { ...end, commandHandlesData: true }

@@ -18,7 +18,7 @@ import type { LoadOp } from '../../arguments/load-values.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { timeText } from '../../arguments/timed-command.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
-import type { SessionEnd } from '../../session/session.ts'
+import type { Outcome } from '../../session/outcome.ts'
 import { adviceOnFill, type Target } from '../own-target.ts'
 import { lineToDeleteData } from './data-set.ts'
 import {
@@ -241,7 +241,7 @@ function aboutDevices(line: LoadLine, targets: Targets, site: Site): string {
  * Returns lines of advice after a run of `paceline load`, in terms of its flags: for example, what to change if the storage was full. Empty
  * if there is no advice.
  */
-export function adviceOnLoad(line: LoadLine, targets: Targets, { status, summary }: SessionEnd): string[] {
+export function adviceOnLoad(line: LoadLine, targets: Targets, { status, summary }: Outcome): string[] {
   if (targets[0].kind === 'device') {
     const isUnfilled = status === 'completed' && !line.existing && opsIn(...line.phases).every(changesNothing)
     return isUnfilled ? adviceOnFill(targets, line.size && Math.max(...line.size), line.notShared) : []
@@ -267,7 +267,7 @@ export function adviceOnLoad(line: LoadLine, targets: Targets, { status, summary
  * Returns lines that offer a command that would work, if a FUSE mount has refused an operation of the run; otherwise none. The command
  * can't try out a mount of other hosts, so only the run shows what that mount lacks.
  */
-export function adviceOnMount(line: LoadLine, site: Site, { summary }: Pick<SessionEnd, 'summary'>): string[] {
+export function adviceOnMount(line: LoadLine, site: Site, { summary }: Pick<Outcome, 'summary'>): string[] {
   const isOnFuse = summary?.storage.some(({ fileSystem }) => fileSystem.startsWith('fuse'))
   const wasRefused = summary?.stages.some(({ agents }) => agents.some(({ cause = '' }) => isUnsupported(cause)))
 
@@ -283,7 +283,7 @@ export function linesOnDataSet(
   line: LoadLine,
   targets: Targets,
   stages: readonly TranslatedStage[],
-  { summary, status }: SessionEnd,
+  { summary, status }: Outcome,
 ): string[] {
   if (line.data === null || line.deleteData || summary === null) return []
 
@@ -312,7 +312,7 @@ export function linesOnKept(
   line: LoadLine,
   targets: Targets,
   stages: readonly TranslatedStage[],
-  end: SessionEnd,
+  end: Outcome,
   folder: string,
   started: Started,
 ): string[] {

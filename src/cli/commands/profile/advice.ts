@@ -9,7 +9,7 @@ import { shellWord } from '../../../shared/width.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { placeFlags } from '../../session/leftovers.ts'
-import type { SessionEnd } from '../../session/session.ts'
+import type { Outcome } from '../../session/outcome.ts'
 
 const MIB = 2 ** 20
 /** The smallest `--size`. */
@@ -22,7 +22,7 @@ const USED_SHARE_MIN = 0.7
  * Returns a note if the profile has measured with much less data than it has announced, because a cache may hold that much. `bytes`: the
  * most that each agent was to store.
  */
-export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: number): string[] {
+export function noteOnData({ summary }: Pick<Outcome, 'summary'>, bytes: number): string[] {
   const agents =
     summary?.stages.find(({ name }) => name === 'create-large' || name === 'sequential-write')?.agents ?? []
   if (agents.length === 0 || agents.some(({ status }) => status !== 'ok')) return []
@@ -39,7 +39,7 @@ export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: numb
  * Returns advice to use a larger `--size` if a measured stage has ended early because its space was full. The result rows say which stage.
  * `isChosen`: the user has named the stages with `--only`.
  */
-export function noteOnEarlyEnds({ summary }: SessionEnd, isChosen: boolean): string[] {
+export function noteOnEarlyEnds({ summary }: Outcome, isChosen: boolean): string[] {
   const measured = summary?.stages.filter(({ name }) => !name.startsWith('create-')) ?? []
   if (!measured.some(({ causes }) => causes.some(({ code }) => code === 'WORK_ENDS_LOAD'))) return []
 
@@ -50,7 +50,7 @@ export function noteOnEarlyEnds({ summary }: SessionEnd, isChosen: boolean): str
  * Returns lines that say how to repeat a profile that couldn't delete its objects, or that filled the storage; otherwise none. `bytes`: the
  * most that each agent was to store.
  */
-export function adviceOnProfile({ summary, results }: SessionEnd, command: Options<'run'>, bytes: number): string[] {
+export function adviceOnProfile({ summary, results }: Outcome, command: Options<'run'>, bytes: number): string[] {
   const agents = summary?.stages.flatMap((stage) => stage.agents) ?? []
   if (results !== null && agents.some(({ code }) => code === 'NOT_DELETABLE')) {
     const flags = flagWords({ noCleanup: true, ...placeFlags(command), agents: command.agents?.toString() ?? null })

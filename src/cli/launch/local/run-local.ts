@@ -22,16 +22,15 @@ import { leftFolder } from '../../session/left-files.ts'
 import { commandLine } from '../../session/leftovers.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
 import { checkAllowedMounts } from '../../session/mounts.ts'
+import type { Outcome } from '../../session/outcome.ts'
+import { type Aftermath, newAftermath } from '../../session/outcome.ts'
 import { removeHere } from '../../session/own-folders.ts'
-import type { SessionEnd } from '../../session/session.ts'
-import { type Aftermath, newAftermath } from '../../session/session-end.ts'
+import { wantsDecisionLogs } from '../../session/settle.ts'
 import { checkCommandsHaveAgents } from '../../session/unrun-commands.ts'
-import { wantsDecisionLogs } from '../../session/with-kill-logs.ts'
 import { showSpinner } from '../../terminal/mod.ts'
 import { tellDevices, tellImpliedClouds, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
 import { canRedraw, say } from '../../terminal/say.ts'
 import { type Caller, FIND_PEER_MS, type PeerSet, runOnPeers } from '../flow.ts'
-import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import type { NewRun } from '../remote/launcher.ts'
 import type { Removal } from '../slurm/other-nodes.ts'
@@ -123,7 +122,7 @@ export async function runOnLocalPeers(
     onRemoval,
     ...caller
   }: Caller & Pick<LocalRun, 'ownFolders' | 'onEvent' | 'onRemoval'> & { readonly task?: SlurmTask },
-): Promise<SessionEnd> {
+): Promise<Outcome> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
   const names = caller.task?.all ?? namesFor({ command, plan })
   const run = { command, runId, ownFolders, onEvent, onRemoval, plan: withAgents(plan, names) }
@@ -147,14 +146,10 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
       return {
         names: task?.all ?? names,
         plan,
-        session: { children: { areAll: task === undefined, isAnyAlive: () => !peers.haveEnded } },
+        session: { peers: { are: 'children', areAll: task === undefined, isAnyAlive: () => !peers.haveEnded } },
         join: (stop) => join(run, peers, secret, stop),
         conclude: async (end) => ({ ...end, killedHere: peers.killed }),
       }
-    },
-    async fetchLogs({ results }) {
-      // The last screen names an agent whose logs are missing, and `leave` says why.
-      if (results !== null) await Promise.allSettled(names.map((name) => copyKillLogs(peers, name, results.dir)))
     },
     async leave(leaving) {
       // A refusal of --http or --servers comes before any peer starts.
@@ -202,13 +197,12 @@ async function leave(peers: LocalPeers, names: readonly string[], leaving: Leavi
   )
   // After an error, the logs may say why.
   const { end } = leaving
-  if (kept.length === 0 && (end?.isWhole === true || end?.status === 'interrupted')) await peers.removeScratch()
+  if (kept.length === 0 && (end?.results?.isWhole || end?.status === 'interrupted')) await peers.removeScratch()
   else {
     const copy = end?.unwritten === undefined ? [] : await linesOnOwnResults(peers, names)
     if (copy.length === 0) say(`Peer logs: ${peers.scratch}`)
     leaving.aftermath.steps.push(...copy)
   }
-  await useKeptRows(leaving)
 }
 
 /** If the command couldn't write its result folder, the agents that have completed the plan have the same results. Others may have a part. */
@@ -242,7 +236,7 @@ export async function removeOwnFolders(
 }
 
 /** The peers stop together, and share one folder. */
-function toLeave(peers: LocalPeers, name: string, end: SessionEnd | null): PeerToLeave {
+function toLeave(peers: LocalPeers, name: string, end: Outcome | null): PeerToLeave {
   return {
     target: name,
     agent: name,
@@ -261,37 +255,34 @@ function toLeave(peers: LocalPeers, name: string, end: SessionEnd | null): PeerT
  * Stops these local peers, and copies the files that only they have, such as logs, into the result folder. Returns false if some results
  * may not have arrived, so that the peers' temporary folder must stay.
  */
-export async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
+export async function keepLogs(peers: LocalPeers, names: readonly string[], end: Outcome): Promise<boolean> {
   const all = names.map((name) => toLeave(peers, name, end))
   return (await leavePeers(all, { started: 'unknown', end, aftermath: newAftermath() })).length === 0
 }
 
-async function copyEventLogs(peers: LocalPeers, name: string, folder: string): Promise<void> {
+/** Copies the files that only this peer has into the result folder `dir`. */
+async function copyOwnFiles(peers: LocalPeers, name: string, dir: string, end: Outcome | null): Promise<void> {
+  const folder = path.join(dir, agentFolder(name))
   await mkdir(folder, { recursive: true })
   await copyFile(peers.logOf(name), path.join(folder, 'events.jsonl'))
   for (const [at, log] of peers.formerLogsOf(name).entries())
     await copyFile(log, path.join(folder, `events.${at + 1}.jsonl`))
-}
+  if (wantsDecisionLogs(end)) await copyDecisionLogs(peers, name, dir)
 
-async function copyKillLogs(peers: LocalPeers, name: string, dir: string): Promise<void> {
-  await copyEventLogs(peers, name, path.join(dir, agentFolder(name)))
-  const nextPlace = placesOfDecisions(dir, name)
-  for (const results of await peers.resultsOf(name)) {
-    const former = (await readdir(results)).filter((one) => one.startsWith('former-'))
-    const logs = [...former, '.'].map((folder) => path.join(results, folder, 'decisions.jsonl'))
-    for (const log of logs.filter(existsSync)) await copyFile(log, nextPlace())
-  }
-}
-
-async function copyOwnFiles(peers: LocalPeers, name: string, dir: string, end: SessionEnd | null): Promise<void> {
-  const folder = path.join(dir, agentFolder(name))
-  if (wantsDecisionLogs(end)) await copyKillLogs(peers, name, dir)
-  else await copyEventLogs(peers, name, folder)
   for (const results of await peers.resultsOf(name)) {
     const own = path.join(results, agentFolder(name))
     // A peer that was lost early has none.
     const files = existsSync(own) ? await readdir(own) : []
     for (const file of files.filter((name) => OWN_FILES.test(name)))
       await copyFile(path.join(own, file), path.join(folder, file))
+  }
+}
+
+async function copyDecisionLogs(peers: LocalPeers, name: string, dir: string): Promise<void> {
+  const nextPlace = placesOfDecisions(dir, name)
+  for (const results of await peers.resultsOf(name)) {
+    const former = (await readdir(results)).filter((one) => one.startsWith('former-'))
+    const logs = [...former, '.'].map((folder) => path.join(results, folder, 'decisions.jsonl'))
+    for (const log of logs.filter(existsSync)) await copyFile(log, nextPlace())
   }
 }

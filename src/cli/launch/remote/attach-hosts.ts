@@ -10,14 +10,15 @@ import { tellEnd } from '../../session/ending.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
-import { followSession, type SessionEnd } from '../../session/session.ts'
-import { newAftermath, withAddition } from '../../session/session-end.ts'
-import { quitFromNow, type Stop, takeStop } from '../../session/stop.ts'
+import type { Heard } from '../../session/outcome.ts'
+import { withAddition } from '../../session/outcome.ts'
+import { followSession } from '../../session/session.ts'
+import { settle } from '../../session/settle.ts'
+import { type Stop, takeStop } from '../../session/stop.ts'
 import { say } from '../../terminal/say.ts'
+import { endRun } from '../end-run.ts'
 import { launcherOfRun } from '../launchers.ts'
-import { leaveAndTell } from '../leave-and-tell.ts'
 import { type LiveView, startLiveView } from '../live-view.ts'
-import { LooseEnds } from '../loose-ends.ts'
 import { type Servers, startServers } from '../servers/start-servers.ts'
 import { nothingFound } from './collect-results.ts'
 import { type FoundRun, findRun, howStarted } from './find-run.ts'
@@ -96,28 +97,31 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
 
   // A user who stops watching leaves the run alone.
-  if (end.results === null || !end.isWhole) {
-    tell(end, launcher, attached)
-    return end.exit
+  if (!end.results?.isWhole) {
+    const outcome = await settle(end, {})
+    tell(outcome, launcher, attached)
+    return outcome.exit
   }
 
-  const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), quitFromNow()]
-  const left = forgetGone(runId, found).then(() => run.leave({ started: 'yes', end, quit, looseEnds, aftermath }))
-  const whole = await leaveAndTell(end, { left, aftermath, looseEnds, quit }, (told) => tell(told, launcher, attached))
-  await live?.linger(whole, stop.orderly)
-  return whole.exit
+  const outcome = await endRun(end, {
+    started: 'yes',
+    leave: (leaving) => forgetGone(runId, found).then(() => run.leave(leaving)),
+    tell: (told) => tell(told, launcher, attached),
+  })
+  await live?.linger(outcome, stop.orderly)
+  return outcome.exit
 }
 
 /** Ctrl-C only ends the watching, so the last lines must not offer a cleanup. */
-function leftAlone(end: SessionEnd, launcher: Launcher, { runId, command, state, found }: Attached): SessionEnd {
+function leftAlone(end: Heard, launcher: Launcher, { runId, command, state, found }: Attached): Heard {
   const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
   const stop = abortCommand(runId, state?.secret == null ? launcher.flagsFor(found.targets) : {})
   const stays = `The run stays on its hosts: "${again}" follows it again, and "${stop}" stops it`
-  return withAddition({ ...end, mayGoOn: true, isDetached: true }, stays)
+  return withAddition({ ...end, is: 'goes_on', status: 'interrupted', isDetached: true }, stays)
 }
 
 /** Shows the plan while it runs. Only the machine that has started it has the key for that; others wait for the files. */
-async function listen(attached: Attached): Promise<SessionEnd> {
+async function listen(attached: Attached): Promise<Heard> {
   const { state, run } = attached
   const working = run.peers.filter((peer) => peer.state === 'working').map(({ at }) => at)
   const saved = state !== null && hasPeerIn(state, run.folders) ? state : null
@@ -137,11 +141,11 @@ async function listen(attached: Attached): Promise<SessionEnd> {
 }
 
 /** Null if no agent tells its plan: they may have ended with it a moment ago. */
-async function followLive(attached: Attached, state: StateWithKey): Promise<SessionEnd | null> {
+async function followLive(attached: Attached, state: StateWithKey): Promise<Heard | null> {
   const { command, runId, run, stop } = attached
   const { session } = run
   const folders = run.peers.map(({ at }) => at)
-  const searching = AbortSignal.any([stop.orderly, session.hosts.gaveUp])
+  const searching = AbortSignal.any([stop.orderly, session.peers.gaveUp])
   await using mesh = await joinOnHosts(folders, state, searching).catch(nullIf('NO_PEER'))
   if (mesh === null) return null
 
@@ -164,8 +168,6 @@ async function followLive(attached: Attached, state: StateWithKey): Promise<Sess
     out: command.out,
     quiet: command.json,
     detach: false,
-    quitBeforeStart: true,
-    onStarted: () => {},
   })
 }
 
@@ -212,7 +214,7 @@ async function keepPeers(
 }
 
 /** A cleanup command in the last lines gets the flags of the start. */
-function tell(end: SessionEnd, launcher: Launcher, { command, runId, state, found, started }: Attached): void {
+function tell(end: Heard, launcher: Launcher, { command, runId, state, found, started }: Attached): void {
   const ofNow = { ...command, hostsFile: null, ...launcher.flagsFor(found.targets), port: state?.port ?? command.port }
   const flags = { ...(started?.command ?? ofNow), json: command.json }
 

@@ -8,9 +8,9 @@ import { agentFolder, newFolder, readDecisions } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
+import type { Outcome } from '../../session/outcome.ts'
 import { removePartial } from '../../session/partial-results.ts'
 import { takeOverServerRows } from '../../session/server-reading.ts'
-import type { SessionEnd } from '../../session/session.ts'
 import { say } from '../../terminal/say.ts'
 import type { FoundRun } from './find-run.ts'
 import { nameHosts } from './host-list.ts'
@@ -29,8 +29,8 @@ const FETCHES_AT_ONCE = 32
 export async function collectResults(
   peers: readonly HostedPeer[],
   { runId, out }: Pick<RunOnHosts, 'runId' | 'out'>,
-  begun: SessionEnd['results'],
-): Promise<SessionEnd> {
+  begun: Outcome['results'],
+): Promise<Outcome> {
   // Of two peers with the same decisions, one may have been killed before it had completed its files.
   const rank = ({ state }: HostedPeer): number => (state === 'decided' ? 0 : 1)
   const answering = peers.filter(({ hasFiles }) => hasFiles).sort((a, b) => rank(a) - rank(b))
@@ -63,7 +63,7 @@ export async function collectResults(
     say(`note: these results only have what ${names} knew. What an earlier command had heard stays in ${most.earlier}`)
   }
   if (begun === null || path.resolve(begun.dir) === dir) return end
-  if (!isDecided(end) || !end.isWhole) {
+  if (!isDecided(end) || !end.results?.isWhole) {
     // After a power cut, it may be the only witness of the last writes.
     say(`note: what this command had heard itself stays in ${begun.dir}`)
     return end
@@ -71,7 +71,7 @@ export async function collectResults(
 
   if (!(await removePartial(begun.dir))) return end
   await rename(dir, begun.dir)
-  return { ...end, results: { dir: begun.dir } }
+  return { ...end, results: { dir: begun.dir, isWhole: true } }
 }
 
 /**

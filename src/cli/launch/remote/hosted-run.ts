@@ -12,9 +12,10 @@ import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../../shared/exit-codes.ts
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { atMost, untilAborted } from '../../../shared/system/at-most.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
+import type { Heard } from '../../session/outcome.ts'
+import { NO_RESULTS, OUT_OF_REACH, quitIfStopped, withAddition } from '../../session/outcome.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
-import type { SessionEnd, SessionOptions } from '../../session/session.ts'
-import { NO_RESULTS, OUT_OF_REACH, quitIfStopped, withAddition } from '../../session/session-end.ts'
+import type { OnHosts, SessionOptions } from '../../session/session-options.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
@@ -24,7 +25,7 @@ import { nameHosts } from './host-list.ts'
 import { HostedPeer } from './hosted-peer.ts'
 import { abortCommand, attachCommand } from './launcher.ts'
 import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
-import { GIVE_UP_MS, Lookout, type Outcome } from './lookout.ts'
+import { GIVE_UP_MS, Lookout, type WaitEnd } from './lookout.ts'
 import { type RemotePeer, stateOf } from './remote-peer.ts'
 import { type HostedAgent, type RestartOptions, Restarts } from './restarts.ts'
 import { forgetPeers, noteEnd } from './run-state.ts'
@@ -45,7 +46,7 @@ const GROUP_MIN = 2
 const FETCHED_ELSEWHERE = 'The hosts no longer have its files: another "paceline run --attach" may have fetched them'
 
 /** The end for a command that has heard no agent. */
-export const UNHEARD: SessionEnd = { ...NO_RESULTS, ...OUT_OF_REACH, reason: '', ending: null }
+export const UNHEARD: Heard = { ...NO_RESULTS, ...OUT_OF_REACH, reason: '', ending: null }
 
 export interface HostedRunOptions extends Omit<RunOnHosts, 'gone'> {
   /** All hosts of the run. */
@@ -88,13 +89,13 @@ export class HostedRun {
   }
 
   /** The options for the session that follows the plan. That session waits for silent agents until the lookout gives up. */
-  get session(): Required<Pick<SessionOptions, 'hosts' | 'onView'>> {
+  get session(): { readonly peers: OnHosts } & Required<Pick<SessionOptions, 'onView'>> {
     const heard = (): void => {
       this.#heardAt = Date.now()
       this.#lookout.heard()
     }
     return {
-      hosts: { heard, gaveUp: this.#gaveUp.signal },
+      peers: { are: 'on_hosts', heard, gaveUp: this.#gaveUp.signal },
       onView: (view) => {
         this.#restarts?.see(view)
         this.#ended?.see(view)
@@ -149,7 +150,7 @@ export class HostedRun {
   }
 
   /** Completes the end that a session has heard with what the hosts and the launcher know. `quit` ends the wait for them. */
-  async conclude(heard: SessionEnd, quit: AbortSignal): Promise<SessionEnd> {
+  async conclude(heard: Heard, quit: AbortSignal): Promise<Heard> {
     this.#restarts?.stop()
     try {
       const known = (await this.#mayKnowMore(heard)) ? await untilAborted(quit, this.#endOnHosts(heard)) : heard
@@ -167,8 +168,8 @@ export class HostedRun {
     return Date.now() - this.#heardAt < MISSED_AFTER_MS && !this.#peers.some(({ state }) => state === 'decided')
   }
 
-  async #mayKnowMore(heard: SessionEnd): Promise<boolean> {
-    if (heard.mayGoOn) return true
+  async #mayKnowMore(heard: Heard): Promise<boolean> {
+    if (heard.is === 'goes_on') return heard.isDetached !== true
     const wasCutOff = heard.status === 'quorum_lost' || heard.unilateral
     // The others may never have heard of the lost data.
     if (!wasCutOff || heard.exit === EXIT_DATA_LOST) return false
@@ -193,7 +194,7 @@ export class HostedRun {
   }
 
   /** Waits until no peer works any more, and makes the results from their files. */
-  async #endOnHosts(heard: SessionEnd): Promise<SessionEnd> {
+  async #endOnHosts(heard: Heard): Promise<Heard> {
     for (let fetches = 1; ; fetches += 1) {
       const outcome = this.isWatched ? await this.#lookout.outcome : 'over'
       if (outcome !== 'over') return this.#goingOn(heard, outcome)
@@ -202,7 +203,7 @@ export class HostedRun {
       await Promise.all(this.#peers.filter(({ state }) => state === 'working').map((peer) => peer.stop()))
 
       try {
-        const end = { ...heard, mayGoOn: false, ...(await collectResults(this.#peers, this.#options, heard.results)) }
+        const end = { ...heard, ...(await collectResults(this.#peers, this.#options, heard.results)) }
         // Unless the group has decided the end, the peers on silent hosts may be continuing without the others.
         return isDecided(end) || this.#silent().length === 0 ? end : this.#goingOn(end, outcome)
       } catch (error) {
@@ -222,13 +223,14 @@ export class HostedRun {
     return [...new Set([...unreached, ...unknown])]
   }
 
-  #goingOn(end: SessionEnd, outcome: Outcome): SessionEnd {
+  #goingOn(end: Heard, outcome: WaitEnd): Heard {
     const { runId, launcher, targets, out } = this.#options
     const attach = `"${attachCommand(runId, launcher.flagsFor(targets), out)}" fetches its results`
     const frozen = this.#peers.filter((peer) => peer.isFrozen()).map(({ target }) => `the frozen agent on ${target}`)
     const silence = `no answer from ${nameHosts([...this.#silent(), ...frozen]) || 'the hosts'}`
     const exit = end.exit === EXIT_DATA_LOST ? end.exit : EXIT_OUT_OF_REACH
-    const open = { ...end, ending: null, exit, isWhole: false, mayGoOn: true }
+    const results = end.results && { ...end.results, isWhole: false }
+    const open = { ...end, is: 'goes_on', ending: null, exit, results } as const
 
     if (outcome === 'not stopped') {
       const advice = `Once you can reach them, "${abortCommand(runId)}" stops it, and ${attach}`
@@ -245,7 +247,7 @@ export class HostedRun {
     return { ...open, status: 'lost', reason }
   }
 
-  async #withCause(end: SessionEnd): Promise<SessionEnd> {
+  async #withCause(end: Heard): Promise<Heard> {
     const isCompleted = end.status === 'completed'
     const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
     // Inside a batch job, the time limit and scancel arrive as SIGTERM, so an aborted plan needs the cause too.
@@ -277,7 +279,7 @@ export class HostedRun {
     await leaveHosts(peers, { ...this.#options, silent, gone: this.#restarts?.emptied() ?? [] }, leaving)
 
     const { end } = leaving
-    if (end?.results != null && end.isWhole && isDecided(end)) await removePartialFolders(end.results.dir)
+    if (end?.results?.isWhole && isDecided(end)) await removePartialFolders(end.results.dir)
   }
 
   /** Stops watching and restarting the peers. The peers themselves go on. */

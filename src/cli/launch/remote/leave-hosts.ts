@@ -7,8 +7,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
 import { leftFolder } from '../../session/left-files.ts'
 import { removalCommand } from '../../session/own-folders.ts'
-import { wantsDecisionLogs } from '../../session/with-kill-logs.ts'
-import { useKeptRows } from '../kept-rows.ts'
+import { wantsDecisionLogs } from '../../session/settle.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import { nameHosts } from './host-list.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
@@ -130,7 +129,6 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
     aftermath.data.push(what, `  ${removal}`)
     if (refused.size > 0) aftermath.left = [...refused].map(leftFolder)
   }
-  await useKeptRows(leaving)
 }
 
 /** Introduces the `--attach` for hosts that no word has reached, so that a plan that was cut short may go on there. */

@@ -33,7 +33,7 @@ export interface Watched {
 }
 
 /** `over`: no peer works on the plan any more. After all others, the plan may go on. */
-export type Outcome = 'over' | 'refused' | 'unreachable' | 'not stopped'
+export type WaitEnd = 'over' | 'refused' | 'unreachable' | 'not stopped'
 
 /** What was found since an agent was last heard. All times are in ms awake. */
 interface Silence {
@@ -53,7 +53,7 @@ interface Silence {
  */
 export class Lookout {
   readonly #peers: readonly Watched[]
-  readonly #outcome = Promise.withResolvers<Outcome>()
+  readonly #outcome = Promise.withResolvers<WaitEnd>()
   /** When to look at each peer again; infinite during a look. */
   readonly #dueAt = new Map<Watched, number>()
   #timer: NodeJS.Timeout | undefined
@@ -66,7 +66,7 @@ export class Lookout {
   }
 
   /** Resolves to the reason why the command stops waiting. Stays pending while agents are heard. */
-  get outcome(): Promise<Outcome> {
+  get outcome(): Promise<WaitEnd> {
     return this.#outcome.promise
   }
 
@@ -129,7 +129,7 @@ export class Lookout {
     this.#dueAt.set(peer, this.#awakeMs + pauseMs)
   }
 
-  #decide(): Outcome | null {
+  #decide(): WaitEnd | null {
     const { states, workingAt, movingAt, decidedAt } = this.#silence
     const found = [...states.values()]
     const isNoneAtWork = states.size === this.#peers.length && !found.includes('working')

@@ -9,8 +9,7 @@ import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { checkFaults } from '../../session/fault-flags.ts'
 import { readSecret } from '../../session/mesh-options.ts'
-import type { SessionEnd } from '../../session/session.ts'
-import type { Aftermath } from '../../session/session-end.ts'
+import type { Aftermath, Outcome } from '../../session/outcome.ts'
 import type { Stop } from '../../session/stop.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
@@ -158,10 +157,6 @@ export class HostPeers implements PeerSet {
     await saveRun({ run: this.#runId, secret, port: this.#command.port, site: this.#launcher.site, hosts, atStart })
   }
 
-  async fetchLogs({ isWhole }: SessionEnd, leave: () => Promise<void>): Promise<void> {
-    if (isWhole) await leave()
-  }
-
   async leave(leaving: Leaving): Promise<void> {
     const { end } = leaving
     await using held = new AsyncDisposableStack()
@@ -173,12 +168,12 @@ export class HostPeers implements PeerSet {
     if (why !== null) say(`note: ${why}`)
 
     if (run === null) await this.#launcher.release([])
-    else if (end?.status === 'accepted' || end?.mayGoOn) await this.#letGo(run, end, leaving.aftermath)
+    else if (end?.is === 'goes_on') await this.#letGo(run, end, leaving.aftermath)
     else await this.#stop(run, leaving)
   }
 
   /** The plan goes on without this command. */
-  async #letGo(run: HostedRun, { status }: SessionEnd, { data }: Aftermath): Promise<void> {
+  async #letGo(run: HostedRun, { status }: Outcome, { data }: Aftermath): Promise<void> {
     this.#deathWatch?.dismiss()
     if (status === 'accepted') {
       const attach = attachCommand(this.#runId, {}, this.#command.out)

@@ -3,8 +3,8 @@
 import { someOf } from '../../../barrier/mod.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { leftFolder } from '../../session/left-files.ts'
+import type { Aftermath, Outcome } from '../../session/outcome.ts'
 import { removalCommand } from '../../session/own-folders.ts'
-import type { Aftermath, SessionEnd } from '../../session/session-end.ts'
 import { say } from '../../terminal/say.ts'
 import { HEALTHY_STOP_MS, lossesIn } from '../leave.ts'
 import { hearNews, type Line, tellNews } from './removal-news.ts'
@@ -20,7 +20,7 @@ export interface Tasks extends Pick<Line, 'port' | 'secret'> {
 
 /** One task's removal of the run's own folders. */
 export interface Removal {
-  readonly end: SessionEnd | null
+  readonly end: Outcome | null
   /** Resolves to the folders that stay on this node. */
   readonly left: Promise<readonly string[]>
   readonly aftermath: Aftermath
@@ -28,7 +28,7 @@ export interface Removal {
 }
 
 /** Returns the first of these agents that the last stage has counted. Its task writes the results if the first one may be dead. */
-export function firstRemaining(names: readonly string[], { summary }: SessionEnd): string | undefined {
+export function firstRemaining(names: readonly string[], { summary }: Outcome): string | undefined {
   return names.find((name) => summary?.stages.at(-1)?.counted.includes(name))
 }
 

@@ -16,16 +16,16 @@ import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
 import { setEnvironment } from '../../session/env-file.ts'
-import { withLeftFiles } from '../../session/left-files.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import { checkOut } from '../../session/mounts.ts'
+import type { Outcome } from '../../session/outcome.ts'
+import { newAftermath } from '../../session/outcome.ts'
 import { agreedIn } from '../../session/partial-results.ts'
-import type { SessionEnd } from '../../session/session.ts'
-import { newAftermath } from '../../session/session-end.ts'
+import { settle } from '../../session/settle.ts'
 import { stoppedBy, takeStop } from '../../session/stop.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
-import { sayAftermath } from '../leave-and-tell.ts'
+import { sayAftermath } from '../end-run.ts'
 import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
 import { keepLogs, removeOwnFolders, runOnLocalPeers } from '../local/run-local.ts'
 import { lackingFinalReport } from '../loose-ends.ts'
@@ -169,10 +169,12 @@ async function takePart(
     if (isWriter) {
       dir ??= await newFolder(path.resolve(command.out, path.basename(folder)))
       await cp(folder, dir, { recursive: true })
-      tell(await withLeftFiles({ ...end, results: { dir }, isWhole: true, aftermath }), runId, command)
+      tell(await settle({ ...end, results: { dir, isWhole: true } }, { aftermath }), runId, command)
     }
     const { status, unilateral } = end.summary ?? end
-    const hasLogs = dir !== null && (await keepLogs(peers, [task.name], { ...end, results: { dir } }))
+    const hasLogs =
+      dir !== null &&
+      (await keepLogs(peers, [task.name], { ...end, results: { dir, isWhole: end.results?.isWhole === true } }))
 
     // Without a sign of an end, the others may go on without this agent for hours.
     const isAborted = signal !== null || status === 'aborted' || (await hasAbort(dir))
@@ -193,7 +195,7 @@ async function takePart(
 }
 
 /** Whether this task's agent has ended without a decision that has its final report. */
-function mayHaveLateWork({ status, summary, unilateral }: SessionEnd, agent: string): boolean {
+function mayHaveLateWork({ status, summary, unilateral }: Outcome, agent: string): boolean {
   return !isDecided({ status, unilateral }) || summary === null || lackingFinalReport(summary).includes(agent)
 }
 

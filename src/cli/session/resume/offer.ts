@@ -3,12 +3,11 @@
 import path from 'node:path'
 import { inCapitals, type StageSummary, VERDICTS } from '../../../criteria/mod.ts'
 import { bestVerdictOf } from '../../../results/mod.ts'
-import { printable, shellWord } from '../../../shared/width.ts'
+import { printable } from '../../../shared/width.ts'
 import { OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
-import { isSlurmTask } from '../../arguments/where.ts'
-import { placeFlags, type Started } from '../leftovers.ts'
-import type { SessionEnd } from '../session.ts'
+import { commandLine, placeFlags, type Started, srunWords } from '../leftovers.ts'
+import type { Outcome } from '../outcome.ts'
 import { REFUSALS, whyNotResumable } from './refusals.ts'
 import { endedAttempt, hasWorked } from './resumed-run.ts'
 
@@ -19,16 +18,16 @@ const LASTING = ['BAD_WORK', 'BAD_URI', 'SAME_OBJECTS', ...REFUSALS]
  * Returns lines that offer the `--resume` command after a run. None if the plan has finished, may still be running, or if a resume would be
  * refused or fail in the same way.
  */
-export function describeResuming(end: SessionEnd, runId: string, command: Started): string[] {
+export function describeResuming(end: Outcome, runId: string, command: Started): string[] {
   const { source: plan, results, summary } = end
-  if (plan === undefined || results === null || end.status === 'completed' || end.mayGoOn || end.isGenerated) return []
-  if (end.commandHandlesData) return []
+  if (plan === undefined || results === null || end.status === 'completed' || end.is === 'goes_on') return []
+  if (end.isGenerated || end.commandHandlesData) return []
   // The lines about leftovers have the command that repeats a cleanup.
   if (command.cleanupRun !== null) return []
 
-  const line = `  ${resumeWords(results.dir, runId, command).map(shellWord).join(' ')}`
+  const line = commandLine(resumeWords(results.dir, runId, command))
   // After a second Ctrl-C, the command doesn't know how far the plan has come.
-  if (summary === null) return 'peer' in command && command.attach ? [] : ['To go on with the plan:', line]
+  if (summary === null) return ['To go on with the plan:', line]
 
   if (!hasWorked(plan, summary) || whyNotResumable(plan, summary, results.dir) !== null) return []
 
@@ -59,7 +58,5 @@ function resumeWords(resume: string, runId: string, command: Started): string[] 
     return ['paceline', 'submit', ...flagWords({ resume, runId, peer, secretFile, noMdns, out })]
   }
 
-  const words = ['paceline', 'run', ...flagWords({ resume, ...placeFlags(command), out })]
-  const srun = ['srun', `--nodelist=${process.env.SLURM_STEP_NODELIST}`, '--ntasks-per-node=1']
-  return isSlurmTask(command) ? [...srun, ...words] : words
+  return [...srunWords(command), 'paceline', 'run', ...flagWords({ resume, ...placeFlags(command), out })]
 }

@@ -11,7 +11,7 @@ import { leaveHosts } from '../../../../src/cli/launch/remote/leave-hosts.ts'
 import { installProgram, programFor } from '../../../../src/cli/launch/remote/program.ts'
 import { Restarts } from '../../../../src/cli/launch/remote/restarts.ts'
 import { needsOf, startPeer } from '../../../../src/cli/launch/remote/start-peer.ts'
-import { newAftermath, quitBy } from '../../../../src/cli/session/session-end.ts'
+import { newAftermath, quitBy } from '../../../../src/cli/session/outcome.ts'
 import type { PeerInfo } from '../../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import { NO_FAULTS } from '../../../../src/shared/deeds.ts'
@@ -99,7 +99,7 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
     const hosted = peers.map((peer) => new HostedPeer(peer.at, launcher, peer))
     await leaveHosts(hosted, run, {
       started: 'yes',
-      end: { ...quitBy('SIGINT'), results: { dir }, isWhole: true },
+      end: { ...quitBy('SIGINT'), results: { dir, isWhole: true } },
       aftermath: newAftermath(),
     })
     return `${dir}/agents/agent-2`

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
 import { shareRemoval } from '../../../../src/cli/launch/slurm/other-nodes.ts'
 import { hearNews, type Line, tellNews } from '../../../../src/cli/launch/slurm/removal-news.ts'
-import { NO_RESULTS, newAftermath } from '../../../../src/cli/session/session-end.ts'
+import { NO_RESULTS, newAftermath } from '../../../../src/cli/session/outcome.ts'
 import { freePort } from '../servers/real-servers.ts'
 
 async function newLine(): Promise<Line> {
@@ -48,7 +48,7 @@ it.for(['the user quits', 'the port is taken'])('a node that has not told may ha
     onTestFinished(() => void other.close())
   }
   const agents = ['n1', 'n2'].map((name) => ({ name, target: name }))
-  const end = { ...NO_RESULTS, status: 'completed', reason: '', exit: 0 } as const
+  const end = { ...NO_RESULTS, is: 'ended', status: 'completed', reason: '', exit: 0 } as const
   const aftermath = newAftermath()
   const quit = why === 'the user quits' ? AbortSignal.abort() : undefined
 

@@ -13,7 +13,7 @@ import {
   type RunSummary,
   readSummary,
   rebuildResults,
-  rebuildWithStopped,
+  rebuildWithLateFacts,
   reportsToJoin,
 } from '../../../../src/results/mod.ts'
 import { madeUpRun, type StageSketch, type Work } from '../../samples.ts'
@@ -149,7 +149,7 @@ describe('an agent that has not confirmed an abort', () => {
 
   it('stays off the list once a launcher has stopped it, also when the results are made again', async () => {
     const dir = await missedAbort().ofCommand()
-    expect((await rebuildWithStopped(dir, ['c'])).mayStillWork).toEqual([])
+    expect((await rebuildWithLateFacts(dir, { stopped: ['c'], left: [], disagreement: null })).mayStillWork).toEqual([])
 
     rmSync(path.join(dir, 'perf_log.tsv'))
     expect((await rebuildResults(dir)).mayStillWork).toEqual([])

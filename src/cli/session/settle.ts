@@ -1,0 +1,147 @@
+/**
+ * Makes the final results of a run. The session has completed the result folder with what it has heard, so that nothing is lost if the
+ * command is killed while it leaves its peers. What the command learns after that goes into the folder and the verdict here, in one pass.
+ */
+
+import { plannedFaultsIn, VERDICTS, type Verdict } from '../../criteria/mod.ts'
+import { hadMeshTrouble, readShownMachines, writeReport } from '../../report/mod.ts'
+import { keptSamplesIn } from '../../results/folder/kept-samples.ts'
+import {
+  type LateFacts,
+  type RunSummary,
+  readObserved,
+  rebuildResults,
+  rebuildWithLateFacts,
+  withLateFacts,
+  writeLogComparison,
+} from '../../results/mod.ts'
+import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
+import { plural } from '../../shared/format.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
+import { say } from '../terminal/say.ts'
+import { TELL_AFTER_MS, waitOrQuit } from '../terminal/spinner.ts'
+import type { KillLogs } from './kill-logs.ts'
+import { locksLeft } from './left-files.ts'
+import { type Aftermath, type Details, type Heard, type Outcome, wholeFolder } from './outcome.ts'
+
+/** What a command has learned since it heard the end of its plan. */
+export interface Learned {
+  /** What stays on hosts and storage. */
+  readonly aftermath?: Aftermath
+  /** The agents that hadn't confirmed the abort, and whose processes have ended. */
+  readonly stopped?: readonly string[]
+  /** The result folder has got reports that missed the end of the plan. */
+  readonly hasLateWork?: boolean
+  /** Reads and compares the decision logs of the agents, if the command can get at them. */
+  readonly readLogs?: (dir: string, agents: readonly string[]) => Promise<KillLogs | undefined>
+}
+
+/** Returns the outcome of a run with all that the command has learned, and brings its result folder up to date. `quit` ends a long wait. */
+export async function settle(heard: Heard, learned: Learned, quit?: AbortSignal): Promise<Outcome> {
+  const { failedOutput, killedHere, mayStillWork, planAheadMs = null, isLostForAll: _, ...known } = heard
+  const end = { ...known, aftermath: learned.aftermath }
+  if (end.summary === null) return { ...end, details: { failedOutput, unconfirmed: mayStillWork } }
+
+  const dir = wholeFolder(end)
+  const logs =
+    end.results && wantsDecisionLogs(end) ? await learned.readLogs?.(end.results.dir, end.summary.agents) : undefined
+  if (dir !== null && logs !== undefined) await writeLogComparison(dir, logs).catch(warnOfUpdate)
+
+  const facts = {
+    stopped: learned.stopped ?? [],
+    left: [...locksLeft(end), ...(learned.aftermath?.left ?? [])],
+    disagreement: logs?.decisions.disagreement ?? null,
+  }
+  const hasNews = learned.hasLateWork === true || facts.stopped.length > 0 || worsensVerdict(facts)
+  const rebuilt = dir !== null && hasNews ? await rebuildFolder(dir, facts, quit) : null
+  if (dir !== null && !hasNews && logs !== undefined) await writeReport(dir).catch(warnOfUpdate)
+  if (rebuilt === null && learned.hasLateWork)
+    say(`"paceline report ${dir}" adds the work that missed the end of the plan`)
+
+  const summary = rebuilt ?? withLateFacts(end.summary, facts)
+  const details = {
+    failedOutput,
+    killedHere,
+    killLogs: hasPlannedFaults(end) ? logs : undefined,
+    unconfirmed: summary.mayStillWork?.map(({ agent, until }) => ({
+      agent,
+      until: until === null || planAheadMs === null ? null : until - planAheadMs,
+    })),
+    ...(dir !== null && (await readDetails(dir, summary))),
+  }
+  return { ...end, summary, exit: exitWith(end, summary.verdict), details }
+}
+
+/** Tells whether the agents' decision logs are worth fetching and comparing. They may be large, so a calm run does without. */
+export function wantsDecisionLogs(end: Outcome | null): boolean {
+  return end?.summary != null && hadMeshTrouble(end.summary)
+}
+
+/** Tells whether any agent had a flag for a fault. */
+export function hasPlannedFaults({ summary }: Outcome): boolean {
+  return summary !== null && plannedFaultsIn(summary).length > 0
+}
+
+function worsensVerdict({ left, disagreement }: LateFacts): boolean {
+  return left.length > 0 || disagreement !== null
+}
+
+/** Returns the new summary. Null if the user quits, or after a warning: the folder then stays as it was. */
+async function rebuildFolder(dir: string, facts: LateFacts, quit?: AbortSignal): Promise<RunSummary | null> {
+  const rebuilding = rebuildWithLateFacts(dir, facts)
+    .then((summary) => writeReport(dir, summary).then(() => summary))
+    .catch(warnOfUpdate)
+  // The folder must not keep a better verdict than the last screen.
+  if (quit === undefined || worsensVerdict(facts)) return await rebuilding
+
+  const summary = await waitOrQuit(() => 'updating the results', rebuilding, quit)
+  return summary === 'late' ? null : summary
+}
+
+/** The results are whole already, so a failure must not cost the last screen. */
+function warnOfUpdate(error: unknown): null {
+  say(`warning: cannot update the results: ${describeFailure(error).message}`)
+  return null
+}
+
+/** The exit code follows a new verdict as it has followed the first. Lost data stands, because it may be known from another folder. */
+function exitWith({ status, exit, summary }: Outcome, verdict: Verdict): number {
+  if (exit === EXIT_DATA_LOST || verdict === summary?.verdict) return exit
+  return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : exit
+}
+
+async function readDetails(dir: string, summary: RunSummary): Promise<Details> {
+  const observed = await readObserved(dir).catch(() => [])
+  try {
+    return { observed, machines: await readShownMachines(dir, summary) }
+  } catch (error) {
+    say(`warning: cannot show what the servers did: ${describeFailure(error).message}`)
+    return { observed }
+  }
+}
+
+/**
+ * Adds to the logs and the report the rows of `perf_log.interval` that only the agents' own files had. That may take long, and changes no
+ * figure and no verdict, so it follows the last screen. Never rejects.
+ */
+export async function addKeptRows(end: Outcome, quit: AbortSignal): Promise<void> {
+  const dir = wholeFolder(end)
+  if (dir === null || (await keptSamplesIn(dir)).length === 0) return
+
+  const again = `"paceline report ${dir}"`
+  if (quit.aborted) return say(`${again} adds every row of perf_log.interval to the logs`)
+
+  const slow = `adding every row of perf_log.interval to the logs and the report. After Ctrl-C, ${again} does that`
+  using _telling = setTimeout(() => say(slow), TELL_AFTER_MS)
+  const adding = async (): Promise<void> => {
+    const summary = await rebuildResults(dir)
+    await writeReport(dir, summary)
+    // The last screen has counted the events of the joined rows.
+    const more = (summary.events?.length ?? 0) - (end.summary?.events?.length ?? 0)
+    if (more > 0) say(`The rows of perf_log.interval show ${plural(more, 'more event')}. The report lists them`)
+  }
+  await untilAborted(quit, adding()).catch((error: unknown) => {
+    say(`warning: the logs lack rows of perf_log.interval (${describeFailure(error).message}). ${again} adds them`)
+  })
+}
