@@ -190,6 +190,8 @@ describe('imports go down only', () => {
 
     expect([...new Set(across)].sort()).toEqual([
       'checkpoint -> execute',
+      'copies -> execute',
+      'copies -> replay',
       'execute -> accelerators',
       'execute -> replay',
       'validation -> fio',

@@ -3,6 +3,7 @@
 import { directUnitIn, untilAnswering } from '../io/mod.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
 import { asFolder } from '../shared/uri.ts'
+import { logOf } from '../work/kinds/replay/effects.ts'
 import { isLaneWork, isOwnOp, isWorkload, urisOf } from '../work/lanes/lane-plan.ts'
 import { loadNamesOf } from '../work/lanes/stage-loads.ts'
 import { movesData } from '../work/operations.ts'
@@ -23,7 +24,7 @@ export async function findDirectUnits(
   const paths = plan.pathsFor(agent)
   const units = new Map<string, number>()
   // The sizes of logged operations are only known when the log is read.
-  let mayBuffer = paths.length > 0 && plan.stages.some(({ workFor }) => 'loggedOps' in workFor(agent))
+  let mayBuffer = paths.length > 0 && plan.stages.some(({ workFor }) => logOf(workFor(agent)) !== undefined)
 
   for (const place of plan.placesFor(agent)) {
     const around = paths.filter((path) => place.uri.startsWith(`direct://${asFolder(path)}`))

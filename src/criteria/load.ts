@@ -79,6 +79,7 @@ export const LANES = ['concurrency', 'jobs', 'depth']
 const AXES = [
   'beside',
   'accelerators',
+  'copies',
   'io_rate',
   'concurrency',
   'depth',

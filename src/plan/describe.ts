@@ -5,6 +5,7 @@ import { type IterationOutline, joinedLoads, type Load, type Outline, type Stage
 import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { effectsOf as effectsOnObjects } from '../work/kinds/effects.ts'
+import { logOf } from '../work/kinds/replay/effects.ts'
 import { byTenant } from '../work/lanes/lane-plan.ts'
 import { THREAD_BYTES } from '../work/limits.ts'
 import { cacheNote } from '../work/objects/amounts.ts'
@@ -93,9 +94,7 @@ export function describePlan(
     memoryBytes: memories[at]?.bytes ?? 0,
     run: runs[at] ?? null,
   }))
-  const logs = new Set(
-    shares.flat().flatMap(({ work }) => ('loggedOps' in work ? `file://${work.loggedOps?.log}` : [])),
-  )
+  const logs = new Set(shares.flat().map(({ work }) => `file://${logOf(work)}`))
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
   const paths = [...new Set(names.flatMap((name) => plan.pathsFor(name)))]

@@ -195,6 +195,9 @@ function markOf(point: Measurement, { points, chosen, judged, expect }: ChartedP
   return expect.length > 0 ? 'judged by expect' : ''
 }
 
+/** With more kinds of operations, as in a captured log, a step only gets one row. The table of stages has the others. */
+const OP_ROWS_MAX = 6
+
 /** A row for each step, or without steps for each iteration. */
 function tableOf(part: ChartedPart): Table {
   const { name, main, points, chosen } = part
@@ -209,6 +212,7 @@ function tableOf(part: ChartedPart): Table {
         labels: [...point.steps.map(({ value }) => value), ...repeats],
         stages: point.results,
         metrics: point.metrics,
+        isBrief: point.results.some(({ ops }) => ops.length > OP_ROWS_MAX),
         isJudged: part.statement !== '' || part.expect.length > 0,
         note: [...(wasBuffered(point.results) ? ['buffered'] : []), ...(mark ? [`<- ${mark}`] : [])].join(' '),
         more:

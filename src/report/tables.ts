@@ -29,6 +29,8 @@ export interface ResultRow {
   readonly metrics: readonly Reading[]
   /** A limit of the plan has judged its percentiles, so they are shown however few operations they have. */
   readonly isJudged?: boolean
+  /** It only gets the row of all its operations together. */
+  readonly isBrief?: boolean
   /** A note at the end of its first row: "<- knee". */
   readonly note?: string
   /** More cells for its first row, by the title of their column. */
@@ -102,8 +104,8 @@ export function resultsTable(
   own: readonly string[] = [],
 ): Table {
   const sources = all.flatMap(sourcesOf)
-  const readings = all.flatMap(({ metrics, stages }) =>
-    metrics.filter((one) => !isUsual(one.name) && !isNothing(one, stages)),
+  const readings = all.flatMap(({ metrics, stages, isBrief }) =>
+    metrics.filter((one) => !isUsual(one.name) && !isNothing(one, stages) && (!isBrief || own.includes(one.name))),
   )
   const units = new Map(readings.map(({ name, unit }) => [name, unit]))
   const shown = new Set([...units.keys(), ...(sources.some(({ hasListings }) => hasListings) ? LISTING_METRICS : [])])
@@ -161,7 +163,8 @@ function sourcesOf(of: ResultRow): Source[] {
     ...first,
     value: (name: string) => first.value(name) ?? metrics.find((one) => one.name === name && one.op === null)?.value,
   }
-  return [top, ...others, ...namedParts(stages)].map((source, at) => ({ ...source, of, isFirst: at === 0 }))
+  const rest = of.isBrief === true ? [] : [...others, ...namedParts(stages)]
+  return [top, ...rest].map((source, at) => ({ ...source, of, isFirst: at === 0 }))
 }
 
 /**

@@ -42,6 +42,8 @@ export interface OpTraits {
   readonly logName?: string
   /** A replay repeats it. */
   readonly isReplayed?: true
+  /** The engine only performs it for a captured log, so a workload can't name it. */
+  readonly isOnlyCaptured?: true
   /** Whether fio reports it. `only`: the engine can't perform it, so a workload can't name it. */
   readonly fio?: 'too' | 'only'
   /** A custom command may report it. */
@@ -53,8 +55,9 @@ export interface OpTraits {
 const common = { isReported: true, isReplayed: true } as const
 const onObjects = { group: 'meta', needs: 'objects', isReported: true } as const
 const onBlocks = { isOnBlocks: true, fio: 'too', isReported: true } as const
-const ofFio = { group: 'meta', does: 'unknown', fio: 'only', isReported: true } as const
 const onFiles = { group: 'meta', needs: 'files' } as const
+const captured = { ...onFiles, isOnlyCaptured: true } as const
+const ofFioToo = { ...captured, fio: 'too', isReported: true } as const
 
 /** In the order in which results list them. */
 const TABLE = {
@@ -84,15 +87,19 @@ const TABLE = {
     needs: 'files',
     request: 'WRITE',
   },
-  trim: ofFio,
-  sync: { ...ofFio, isPartOfWrites: true },
+  trim: { group: 'meta', does: 'unknown', fio: 'only', isReported: true },
+  sync: { ...ofFioToo, does: 'read', isPartOfWrites: true },
   mkdir: { ...onFiles, does: 'create', makesNames: true, request: 'MKDIR', isOnFolders: true, fio: 'too' },
   // It only removes empty folders that a mkdir of the same run has made.
   rmdir: { ...onFiles, does: 'remove', request: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
   rename: { ...onFiles, does: 'rename', destroys: 'renames', request: 'RENAME', acceptsFolders: true },
   setattr: { ...onFiles, does: 'annotate', destroys: 'changes the times of', request: 'SETATTR' },
-  truncate: ofFio,
-  allocate: ofFio,
+  truncate: { ...ofFioToo, does: 'rewrite' },
+  allocate: { ...ofFioToo, does: 'rewrite' },
+  open: { ...captured, does: 'read' },
+  close: { ...captured, does: 'read' },
+  lock: { ...captured, does: 'read' },
+  link: { ...captured, does: 'create' },
 } as const satisfies Readonly<Record<string, OpTraits>>
 
 type Table = typeof TABLE
@@ -109,6 +116,8 @@ export const MEASURED_OPS = Object.keys(TABLE) as readonly MeasuredOp[]
 
 /** Shared memory names an operation by its position in this list. */
 export const OPS = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== 'only') as readonly OpName[]
+/** Those that a workload can name. */
+export const WORKLOAD_OPS = OPS.filter((op) => OPERATIONS[op].isOnlyCaptured !== true)
 const WRITING = OPS.map((op) => OPERATIONS[op].does !== 'read')
 
 /** Looks up an operation by a name that was read from results. Undefined for an operation of a later release. */

@@ -269,6 +269,8 @@ export interface LoggedOps {
   readonly target: string | null
   /** The folder in the log that `target` replaces. Null: the folder that all objects have in common. */
   readonly from: string | null
+  /** The size of the puts whose size the log lacks. Default: such a log is refused. */
+  readonly putBytes?: number
   /** Only if `target` is written as a path: what the sizes of direct reads must be multiples of there. 0: it has no direct I/O. */
   readonly directUnit?: number
 }

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { kindOf } from '../../src/io/stores/file.ts'
 import { KIND } from '../../src/io/system/queue-layout.ts'
-import { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, transferOf } from '../../src/work/operations.ts'
+import { countsInTotals, MEASURED_OPS, OPERATIONS, transferOf, WORKLOAD_OPS } from '../../src/work/operations.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/work', '../..')
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8')
@@ -18,8 +18,8 @@ function sourcesWith(pattern: RegExp): string[] {
 }
 
 it('no source has a list of operations of its own', () => {
-  // The calls of a consistency stage aren't operations of a workload, though some have the same names.
-  const others = ['src/work/kinds/consistency/topic.ts']
+  // The calls of a consistency stage or a captured log aren't operations of a workload, though some have the same names.
+  const others = ['src/work/kinds/consistency/topic.ts', 'src/work/kinds/replay/captured-rows.ts']
   expect(sourcesWith(new RegExp(`('(${MEASURED_OPS.join('|')})',?\\s*){4}`))).toEqual(others)
 })
 
@@ -29,8 +29,8 @@ it('EXTENDING.md names every source that knows its example of an operation', () 
 })
 
 it('files can perform every operation that does not need object storage', () => {
-  const refused = OPS.filter((op) => kindOf(op === 'read' ? 'get' : op, 0) === KIND.REFUSED)
-  expect(refused).toEqual(OPS.filter((op) => OPERATIONS[op].needs === 'objects'))
+  const refused = WORKLOAD_OPS.filter((op) => kindOf(op === 'read' ? 'get' : op, 0) === KIND.REFUSED)
+  expect(refused).toEqual(WORKLOAD_OPS.filter((op) => OPERATIONS[op].needs === 'objects'))
 })
 
 it('totals leave out only syncs, and include an operation of a later release', () => {

@@ -196,12 +196,12 @@ export const KINDS: Readonly<Record<StageType, readonly Row[]>> = {
     ),
   ],
   replay: [
-    REPLAY_ON_FILES,
     replayOnBucket('GET', buckets.GET),
     replayOnBucket('PUT', buckets.PUT),
     kvCache(FILES, 40_000),
     kvCache(BUCKET, 10_000),
   ],
+  replay_copies: [REPLAY_ON_FILES],
   checkpoint: [
     checkpoint(FILES, bareLoop('put', 1000, MIB), bareLoop('get', 1000, MIB)),
     checkpoint(BUCKET, buckets.PUT_MIB, buckets.GET_MIB),

@@ -41,6 +41,7 @@ import {
   servers,
   servesDetached,
   set,
+  settings,
   skips,
   skipsPrepare,
   vmIdentity,
@@ -62,7 +63,7 @@ import {
   uriPrefix,
 } from './flags.ts'
 import { load } from './load-command.ts'
-import { shellText } from './load-values.ts'
+import { copyCounts, shellText } from './load-values.ts'
 import { check, diagnose, profile } from './planless-commands.ts'
 import { accept, report } from './record-commands.ts'
 
@@ -166,14 +167,29 @@ const replay = command({
     target: optional(
       'URI',
       uriPrefix,
-      'the folder or bucket to replay on (default: the paths recorded in the log). Writing to the recorded paths needs --allow',
+      'the folder or bucket to replay on. The replay works in a new subfolder, and deletes it at the end (default: the paths recorded in the log, which needs --allow to write)',
     ),
+    copies: optional(
+      'N,...',
+      copyCounts,
+      'play this many independent copies of the log, spread over the agents. A list finds the most copies that the storage keeps up with (default: 1)',
+      { needs: 'target', excludes: [{ flag: 'existing', advice: 'Each copy needs objects of its own' }] },
+    ),
+    existing: toggle(
+      'replay on the objects that --target already has, instead of a new subfolder. Nothing is created first, or deleted afterwards',
+    ),
+    putSize: optional('SIZE', size, "the size of each put, for a log that doesn't have it, such as that of nginx"),
     from: optional(
       'URI',
       place,
       'the prefix in the log that --target replaces (default: the common folder of all its objects)',
+      { needs: 'target' },
     ),
-    concurrency: optional('N', count(65_536), 'queue depth of each agent (default: 16)'),
+    concurrency: optional(
+      'N',
+      count(65_536),
+      'queue depth of each agent (default: at least 16, and more for a busy log in a new subfolder)',
+    ),
     cacheBlocks: optional(
       'N',
       count(1e9, 0),
@@ -191,14 +207,32 @@ const replay = command({
     envFile,
     allow: allowOnly,
     endpoint,
+    set: settings(
+      'set a limit, as in --set expect.copies_above=9 or --set expect.p99_below=5ms, or a key for all requests to object storage; may be repeated',
+    ),
     ...launching,
   },
   rules: [lingerAlone, ...hostRules([])],
   notes: [
-    'LOG is an operation log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. With --hosts or --slurm, ' +
-      'it must be at the same path on every host.',
+    'LOG is a log of "paceline capture"; an access log of S3, MinIO, nginx or Ceph; an operation log of Paceline, sai3-bench or warp; a result ' +
+      'folder with the logs of all agents; or a trace of a KV cache. The command brings its rows to other hosts.',
     ctrlC,
     exitCodes,
+  ],
+})
+
+const capture = command({
+  name: 'capture',
+  summary: "record a program's operations on files, for a replay",
+  options: {
+    program: flag('PROGRAM...', z.array(z.string()).readonly().default([])),
+    in: flag('FOLDER', path, 'the folder whose files count. It must exist'),
+    out: flag('FILE', path, 'the log to write. Only an earlier captured log is replaced'),
+  },
+  notes: [
+    'Write -- before the program. The capture follows its children too, and needs strace. The log has names, sizes, offsets and times, but no ' +
+      'contents, arguments or environment.',
+    'The program keeps its input and output. Exit codes: that of the program; 2 bad usage, or no strace.',
   ],
 })
 
@@ -460,6 +494,7 @@ export const COMMANDS = [
   check,
   diagnose,
   accept,
+  capture,
   replay,
   node,
   submit,

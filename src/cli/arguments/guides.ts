@@ -20,7 +20,7 @@ export const FIRST_STEPS: readonly Example[] = [
 
 /** The commands in groups. Those whose names sound alike have the question that they answer. */
 export const OVERVIEW: Readonly<Record<string, { readonly [Name in Command['name']]?: string | null }>> = {
-  Measure: { profile: null, load: null, run: null, replay: null, report: null },
+  Measure: { profile: null, load: null, run: null, capture: null, replay: null, report: null },
   'Answer a question': {
     check: 'Is this storage safe to share?',
     diagnose: 'Why is it slow?',
@@ -110,12 +110,20 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
     ],
     usual: ['for', 'list', 'hosts', 'agents'],
   },
+  capture: {
+    examples: [
+      ['What a job does in its folder', '--in /var/lib/app --out app.log -- ./nightly-job'],
+      ['A database, until you press Ctrl-C', '--in /srv/db --out db.log -- postgres -D /srv/db'],
+    ],
+    usual: ['in', 'out'],
+  },
   replay: {
     examples: [
-      ['A log at its own speed, in another folder', 'op_log.tsv.zst --target /mnt/bench'],
-      ['As fast as possible, on a bucket', 'op_log.tsv.zst --target s3://bucket/test/ --speed max'],
+      ['A captured program on other storage', 'app.log --target /mnt/bench'],
+      ['How many of them that storage can carry', 'app.log --target /mnt/bench --copies 1,10,100 --hosts a,b,c'],
+      ["A server's access log, on a bucket", 'access.log --target s3://bucket/test/ --put-size 1MiB'],
     ],
-    usual: ['target', 'from', 'speed', 'concurrency', 'agents', 'hosts'],
+    usual: ['target', 'copies', 'existing', 'putSize', 'from', 'speed', 'concurrency', 'agents', 'hosts'],
   },
   node: {
     examples: [

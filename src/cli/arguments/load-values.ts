@@ -5,8 +5,9 @@ import { expandEndpoints } from '../../plan/language/endpoints.ts'
 import { wordsOfList } from '../../plan/language/ranges.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { parseByteRate, parseCount, parseSize, shortSizeText, within } from '../../shared/quantities.ts'
+import { COPIES_MAX } from '../../work/kinds/replay/data.ts'
 import { DEPTH_MAX } from '../../work/limits.ts'
-import { OPS, type OpName } from '../../work/operations.ts'
+import { type OpName, WORKLOAD_OPS } from '../../work/operations.ts'
 import { type BlockSize, blockBytesIn, blockSizeText, isMixText, parseBlockMix } from './block-sizes.ts'
 import { AGENTS_MAX } from './common-flags.ts'
 import { count, path, printedAs, url } from './flags.ts'
@@ -15,7 +16,7 @@ export type LoadOp = OpName | 'randread' | 'randwrite' | 'multi_delete'
 /** One operation, or a mix. */
 export type Phase = readonly { readonly op: LoadOp; readonly weight: number }[]
 
-const LOAD_OPS: readonly LoadOp[] = [...OPS, 'randread', 'randwrite', 'multi_delete']
+const LOAD_OPS: readonly LoadOp[] = [...WORKLOAD_OPS, 'randread', 'randwrite', 'multi_delete']
 const LIST_LENGTH_MAX = 100
 const ADVICE_ON_TARGETS = 'The target comes first, and further ones need a slash, as in ./b'
 
@@ -119,6 +120,7 @@ const countsUpTo = (most: number) => listOf(`a number from 1 to ${most}`, (text)
 export const concurrencies = countsUpTo(65_536)
 /** Only files and devices have jobs. */
 export const depths = countsUpTo(DEPTH_MAX)
+export const copyCounts = countsUpTo(COPIES_MAX)
 export const agentCounts = countsUpTo(AGENTS_MAX)
 
 const FOR_AUTO = `has no "auto". To search for the highest rate with a p99 below 5 ms, use --set steps.io_rate=auto --set stop_when.p99_above=5ms instead`

@@ -60,6 +60,7 @@ export function setKeysOf(spec: CommandSpec): readonly string[] {
   const common = [...REQUEST_KEYS, ...SAFEGUARD_KEYS, 'check_puts']
   // Their last screen may name these keys.
   if (spec.name === 'profile') return [...common, 'huge_pages', 'barrier']
+  if (spec.name === 'replay') return [...common, 'expect', 'barrier']
   if (spec.name === 'diagnose') return [...common, 'huge_pages']
   return readsPlan(spec) ? PLAN_KEYS : common
 }

@@ -18,7 +18,7 @@ const WITH_PLAN = ['run', 'submit', 'validate']
 /** Commands that usually need a local agent at once. */
 const WITH_AGENT = ['run', 'load']
 /** Commands that answer even an early signal themselves. */
-const WITHOUT_LAST_SCREEN = ['node', 'meet']
+const WITHOUT_LAST_SCREEN = ['node', 'meet', 'capture']
 const EXIT_USAGE = 2
 
 /**
@@ -26,7 +26,8 @@ const EXIT_USAGE = 2
  * itself.
  */
 export async function runCommand(argv: readonly string[]): Promise<number> {
-  const json = argv.includes('--json')
+  // What follows -- is for another program.
+  const json = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : undefined).includes('--json')
   if (WITH_AGENT.includes(argv[0] ?? '')) AgentProcess.startAhead()
 
   try {
@@ -110,6 +111,8 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
       return await (await import('./diagnose.ts')).diagnoseTargets(command.options)
     case 'accept':
       return await (await import('./accept.ts')).acceptTarget(command.options)
+    case 'capture':
+      return await (await import('./capture/capture.ts')).captureProgram(command.options)
     case 'replay':
       return await (await import('./replay.ts')).replayLog(command.options)
     case 'node':

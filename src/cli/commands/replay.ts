@@ -1,36 +1,154 @@
-/** `paceline replay`: runs a plan that repeats an operation log. */
+/** `paceline replay`: runs a plan that repeats the operations of a log or a trace. */
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { isKvTrace } from '../../io/mod.ts'
-import { isNamedLikeTrace, planOfLog } from '../../plan/mod.ts'
-import { usageError } from '../../shared/errors.ts'
-import { shellWord } from '../../shared/width.ts'
+import { ABSENT, type Course, isCaptured, isKvTrace, readCourse, readInOrder } from '../../io/mod.ts'
+import { isNamedLikeTrace, planOfCopies, planOfLog } from '../../plan/mod.ts'
+import { inputError, usageError } from '../../shared/errors.ts'
+import { formatBytes, formatSeconds, plural } from '../../shared/format.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { kindOf, schemeOf } from '../../shared/schemes.ts'
+import { isRemote } from '../../shared/uri.ts'
 import { type Options, run } from '../arguments/command-table.ts'
+import { hasLauncher, runsHere } from '../arguments/where.ts'
 import { launch } from '../launch/launch.ts'
+import { launchInOwnFolder } from '../launch/own-folder.ts'
 import { checkAnswering } from '../session/mounts.ts'
+import { ownFolderIn } from '../session/own-folders.ts'
+import { badTarget, chooseTarget, writableDisk } from './own-target.ts'
 
-/** Runs `paceline replay`: runs a generated plan that repeats the operations of a log or a trace, and returns the exit code. */
-export async function replayLog(command: Options<'replay'>): Promise<number> {
-  const { log, speed, target, from, concurrency, cacheBlocks, blockSize } = command
-  const isOnHosts = command.hosts !== null || command.hostsFile !== null
-  if (isOnHosts && !path.isAbsolute(log))
-    throw usageError(
-      `On other hosts, the log needs its full path there, such as ${shellWord(path.resolve(log))}: got ${shellWord(log)}`,
-    )
-  if (from !== null && target === null) throw usageError('--from needs --target, which takes its place')
+type Command = Options<'replay'>
 
-  const file = isOnHosts ? log : path.resolve(log)
+interface Log {
+  /** A full path. */
+  readonly file: string
+  readonly kind: 'operations' | 'captured' | 'trace'
+  /** False if only the hosts have it. */
+  readonly isHere: boolean
+}
+
+/** Runs `paceline replay`, and returns the exit code. A log that can't be played is refused before any agent starts. */
+export async function replayLog(command: Command): Promise<number> {
+  const log = await lookAtLog(command)
+  checkFlags(command, log)
+
+  const { target, existing, copies } = command
+  const hasOwnFolder = target !== null && !existing && log.kind !== 'trace'
+  const storesNothing = target !== null && kindOf(target) === 'nothing'
+  if (!hasOwnFolder || (storesNothing && copies === null)) return await replayInPlace(command, log)
+  return await replayInOwnFolder(command, log, target)
+}
+
+async function lookAtLog(command: Command): Promise<Log> {
+  const file = path.resolve(command.log)
   await checkAnswering(file)
-  const isHere = existsSync(file)
-  const isTrace = (await isKvTrace(file)) || ((isOnHosts || !isHere) && isNamedLikeTrace(file))
-  const settings = { speed, target, from, concurrency, cache_blocks: cacheBlocks, block_size: blockSize }
-  // With --allow, the peers must also be allowed to read the log.
-  const allow = command.allow.length === 0 ? [] : [...command.allow, `file://${file}`]
-  const asRun = { ...run.schema.parse({}).options, ...command, plan: 'replay.yaml', allow }
-  return await launch(asRun, {
-    text: planOfLog(file, settings, isTrace),
-    inputs: isHere ? [file] : [],
-    isResumable: true,
+  if (existsSync(file)) {
+    const kind = (await isCaptured(file)) ? 'captured' : (await isKvTrace(file)) ? 'trace' : 'operations'
+    return { file, kind, isHere: true }
+  }
+
+  if (runsHere(command) || !path.isAbsolute(command.log))
+    throw inputError('BAD_LOG', `Cannot read the log ${command.log}: there is no such file`)
+  return { file, kind: isNamedLikeTrace(file) ? 'trace' : 'operations', isHere: false }
+}
+
+function checkFlags({ log, target, existing, copies, from, concurrency }: Command, { kind }: Log): void {
+  if (kind === 'trace' && copies !== null)
+    throw usageError(`--copies: ${log} is a trace of requests, which has no copies. For more load, use --speed`)
+  if (kind !== 'captured') return
+
+  if (target === null || existing)
+    throw usageError(
+      `${log} is a captured log, which is played in a new folder. Give --target, and leave out --existing`,
+    )
+  if (kindOf(asUri(target)) !== 'files')
+    throw badTarget('replay on', target, `${log} has a program's calls on files. Name a folder`)
+  if (from !== null) throw usageError(`--from: ${log} is a captured log, whose names are below its folder already`)
+  if (concurrency !== null)
+    throw usageError(`--concurrency: ${log} is a captured log. Each of its threads gets one lane`)
+}
+
+/** Plays a log on the objects that are there, or a trace on blocks of its own. */
+async function replayInPlace(command: Command, { file, kind, isHere }: Log): Promise<number> {
+  const { speed, target, from, concurrency, cacheBlocks, blockSize, putSize } = command
+  if (isHere && kind === 'operations') await refusing(readInOrder(file, putSize ?? undefined))
+
+  const settings = {
+    speed,
+    target,
+    from,
+    put_size: putSize,
+    concurrency,
+    cache_blocks: cacheBlocks,
+    block_size: blockSize,
+  }
+  const asRun = { ...run.schema.parse({}).options, ...command, plan: 'replay.yaml' }
+  const text = planOfLog(file, settings, kind === 'trace')
+  return await launch(withLogAllowed(asRun, file, isHere), { text, inputs: isHere ? [file] : [], isResumable: true })
+}
+
+async function replayInOwnFolder(given: Command, { file, isHere }: Log, target: string): Promise<number> {
+  const { speed, from, concurrency, putSize, copies } = given
+  const { log: _, ...flags } = given
+  const settings = { speed, from, put_size: putSize, concurrency }
+  const spec = {
+    log: file,
+    speed: speed === 0 ? null : (speed ?? 1),
+    from,
+    base: target,
+    ...(putSize !== null && { putBytes: putSize }),
+  }
+  const course = isHere ? await refusing(readCourse({ ...spec, base: asUri(target) }, file)) : null
+  const inputs = isHere ? [file] : []
+
+  if (kindOf(target) === 'nothing') {
+    const asRun = { ...run.schema.parse({}).options, ...flags, plan: 'replay.yaml' }
+    const text = planOfCopies(file, target, copies, settings)
+    return await launch(withLogAllowed(asRun, file, isHere), { text, inputs })
+  }
+
+  const { kind, place, isHere: runsLocally, command } = await chooseTarget('replay', target, flags, false)
+  if (kind === 'device') throw badTarget('replay on', target, 'it is a device. Name a folder or a bucket')
+  if (kind === 'files' && runsLocally) {
+    await checkAnswering(place)
+    // The agents create a folder that is missing.
+    if (existsSync(place)) await writableDisk('replay on', place, 'Name the folder that it is in', given.set)
+  }
+
+  const scheme = isRemote(place) || target.startsWith('/') ? '' : `${schemeOf(target)}://`
+  const folder = `${scheme}${ownFolderIn(place, command.runId)}/`
+  const made = {
+    text: planOfCopies(file, folder, copies, settings),
+    announcement: announcementOf(course, folder),
+    inputs,
+  }
+  return await launchInOwnFolder(withLogAllowed(command, file, isHere), made, [place])
+}
+
+const asUri = (target: string): string => (target.startsWith('/') ? `file://${target}` : target)
+
+/** With --allow, agents that read the log themselves must also be allowed to. Other hosts get it from the command. */
+function withLogAllowed<Run extends Options<'run'>>(command: Run, file: string, isHere: boolean): Run {
+  const isBrought = isHere && hasLauncher(command)
+  return command.allow.length === 0 || isBrought ? command : { ...command, allow: [...command.allow, `file://${file}`] }
+}
+
+function announcementOf(course: Course | null, folder: string): string {
+  const where = `The replay works in a new folder, which is deleted at the end: ${folder}`
+  if (course === null) return where
+
+  const { log, before, recordedMs } = course
+  const time = recordedMs === null ? '' : ` in ${formatSeconds(recordedMs / 1000)}`
+  const expected = before.filter((size) => size !== ABSENT)
+  const things = plural(expected.length, isRemote(folder) ? 'object' : 'file')
+  const bytes = formatBytes(expected.reduce((sum, size) => sum + size, 0))
+  const created = expected.length === 0 ? '' : ` It expects ${things} of ${bytes} in all, which each copy gets first.`
+  return `The log has ${plural(log.count, 'operation')}${time}.${created}\n${where}`
+}
+
+/** Turns the fault of a log into a refusal of the command line. */
+function refusing<Read>(reading: Promise<Read>): Promise<Read> {
+  return reading.catch((error: unknown) => {
+    throw error instanceof IoError ? inputError('BAD_LOG', error.message) : error
   })
 }

@@ -28,7 +28,7 @@ import { runWithLauncher } from './launchers.ts'
 import { fittedExample } from './quickstart.ts'
 
 /** A plan that the command has made, instead of the file `command.plan`. */
-export interface MadePlan extends Pick<Launch, 'announcement'> {
+export interface MadePlan extends Pick<Launch, 'announcement'>, Partial<Pick<Launch, 'inputs'>> {
   readonly text: string
   /** The user's file that it was made from, with the same lines. Without one, messages cite no plan. */
   readonly file?: string
@@ -38,7 +38,7 @@ export interface MadePlan extends Pick<Launch, 'announcement'> {
   readonly line?: string
 }
 
-interface Generated extends MadePlan {
+interface Generated extends Omit<MadePlan, 'inputs'> {
   /** Folders that only this run uses. The hosts of a launcher, or the tasks of srun, remove them at the end. */
   readonly ownFolders: readonly string[]
   /** `--resume` may go on with it, although the command has made it. */

@@ -1,12 +1,14 @@
 /** How each type of work runs. The kinds of stages that ask for this work are in src/plan/kinds. */
 
 import { isCheckpoint } from '../../work/kinds/checkpoint/effects.ts'
+import { isOfCopies } from '../../work/kinds/replay/effects.ts'
 import type { StageWork, Works } from '../../work/types.ts'
 import type { Runner } from '../engine/plan/runtime.ts'
 import { checkpoint } from './checkpoint/runner.ts'
 import { cleanupWith } from './cleanup/runner.ts'
 import { consistency } from './consistency/runner.ts'
-import { removeLeftFolders } from './consistency/stage-folder.ts'
+import { removeFolders, removeLeftFolders } from './consistency/stage-folder.ts'
+import { copiesWith } from './copies/runner.ts'
 import { custom } from './custom/runner.ts'
 import { workload } from './execute/runner.ts'
 import { removeLeftFiles } from './fio/left-behind.ts'
@@ -30,7 +32,10 @@ const runners: Runners = {
   consistency,
 }
 
+const copies = copiesWith(removeFolders)
+
 /** Returns the runner that performs this type of work. */
 export function runnerOf(work: StageWork): Runner {
+  if (isOfCopies(work)) return copies
   return isCheckpoint(work) ? checkpoint : runners[work.type]
 }

@@ -103,9 +103,16 @@ function startLoad(job: Job, entries: readonly LoadEntry[]): RunningLoad | null 
   return new RunningLoad(new LoadMemory(job, entries, (bytes) => library.newLoad(bytes)), library)
 }
 
-function startThreads({ assignments, kept }: Job, changes: Partial<KeptFiles>, held: DisposableStack): LaneThreads {
+function startThreads(
+  { assignments, kept, logPart }: Job,
+  changes: Partial<KeptFiles>,
+  held: DisposableStack,
+): LaneThreads {
   const schedules = assignments.map(({ schedule }) => schedule)
-  const threads = openLanes({ lanes: assignments.length, ...kept, ...changes, schedules })
+  // Each copy of a captured log has its own open files, and a lane for each of its tracks.
+  const calls = logPart?.log.calls
+  const handles = calls === undefined ? 0 : calls.handleCount * Math.ceil(assignments.length / calls.firsts.length)
+  const threads = openLanes({ lanes: assignments.length, ...kept, ...changes, schedules, handles })
   return held.adopt(threads, () => threads.close())
 }
 

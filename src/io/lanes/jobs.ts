@@ -2,6 +2,7 @@
 
 import type { Acknowledged, OrphanLane } from '../../work/inventory/acknowledged.ts'
 import type { Leftovers, Source } from '../../work/inventory/sources.ts'
+import type { Growth } from '../../work/lanes/growth.ts'
 import type { JobPosition } from '../../work/lanes/job-positions.ts'
 import type { LaneWork } from '../../work/lanes/lane-plan.ts'
 import type { SetShare } from '../../work/objects/selection.ts'
@@ -54,6 +55,8 @@ export interface ReplayLog {
   readonly nameOf: SharedArrayBuffer
   /** Float64: bytes that were transferred. */
   readonly bytes: SharedArrayBuffer
+  /** Float64: the size of the object before the operation; -1 if that is unknown. */
+  readonly sizes: SharedArrayBuffer
   /** Float64: ms after the first one. */
   readonly starts: SharedArrayBuffer
   /** Uint32: operations on the same object that must have ended before: all for a write, else the writes. */
@@ -61,8 +64,46 @@ export interface ReplayLog {
   /** Uint32: the agent that does the operation has this number, modulo the number of agents. */
   readonly shares: SharedArrayBuffer
   readonly names: Listing
+  /** Only in a captured log. Its `sizes`, `starts` and `after` are empty. */
+  readonly calls?: Calls
   /** What the log has, but can't be repeated. */
   readonly warnings: readonly AgentCause[]
+}
+
+/** What the operations of a captured log have besides those of others, by their positions. All arrays are in shared memory. */
+export interface Calls {
+  /** Index in CALLS, and the bits of HOW. */
+  readonly kinds: Uint8Array
+  readonly how: Uint16Array
+  /** The place of the open file among those of a copy; -1 for a call by name. */
+  readonly handles: Int32Array
+  readonly offsets: Float64Array
+  /** For a rename or a link: the index of the new name. */
+  readonly targets: Uint32Array
+  /** The time before the call, ms. It counts from the end of the lane's last call, or from the end of all waits if `followsWaits` is 1. */
+  readonly pauses: Float64Array
+  readonly followsWaits: Uint8Array
+  /** The calls of other tracks that must have ended before: `waits`, from `firstWaits[position]` to `firstWaits[position + 1]`. */
+  readonly firstWaits: Uint32Array
+  readonly waits: Uint32Array
+  /** A track has the calls of threads that ran one after another. A lane plays it, for one copy. */
+  readonly trackOf: Uint32Array
+  /** The position of each track's first call, and of the next call in the same track; -1 after the last one. */
+  readonly firsts: Int32Array
+  readonly nexts: Int32Array
+  /** The places for open files that each copy needs. */
+  readonly handleCount: number
+}
+
+/** How an agent takes part in playing copies of a log. Each copy has its objects in a folder with its number, from 1. */
+export interface Copies {
+  /** Of all agents. */
+  readonly count: number
+  readonly agentIndex: number
+  readonly agents: number
+  /** Uint8, for each round and object: 1 once a change of it has failed. See kinds/replay/rounds.ts. */
+  readonly unsure: SharedArrayBuffer
+  readonly growths: readonly Growth[]
 }
 
 /** One agent's part of a log, in one stage. */
@@ -70,9 +111,11 @@ export interface LogPart {
   readonly log: ReplayLog
   /** Uint32: positions of its operations. */
   readonly own: SharedArrayBuffer
-  /** Float64: size of each object, -1 if unknown. */
-  readonly sizes: SharedArrayBuffer
-  /** Int32, two for each object: operations and writes that have ended. */
+  /** The number of its operations, in all copies. */
+  readonly count: number
+  /** Default: the log is played once, and its objects are where it says. */
+  readonly copies?: Copies
+  /** Int32, two for each round and object: operations and writes that have ended. In a captured log, one for each lane: how far it is. */
   readonly ended: SharedArrayBuffer
   /** Float64, for each operation: its start and end in ms since the start, and whether it got an answer. Null for logs that users bring. */
   readonly times: SharedArrayBuffer | null

@@ -14,6 +14,7 @@
 enum { SECTOR = 512 };
 
 struct statx;
+struct Handles;
 
 /** What one lane needs for its system calls. */
 typedef struct {
@@ -22,6 +23,7 @@ typedef struct {
   char *buffer; size_t buffer_bytes; // aligned to a large page, if it may get one
   File *held; uint32_t held_count;   // a power of two; one more is for files that don't stay open
   JobFiles *job;                     // null without jobs. Otherwise the held files are borrowed from it
+  struct Handles *handles;           // null unless the lane plays a captured log
   File *current;                     // of the RANGE or WRITE request in progress
   /** The forms that the current request may find when it verifies; null: only its own. */
   const int64_t *forms; uint32_t form_count;

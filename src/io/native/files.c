@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "files.h"
+#include "calls.h"
 #include "contents.h"
 #include "progress.h"
 #include "system.h"
@@ -498,6 +499,8 @@ int64_t make_ready(Files *io, Request *r, const char *name) {
     // While files are missing, creating them shows that too. Looking first would take the folder's lock twice, and halve the rate.
     if (r->flags & KEEP && !io->was_missing && is_there(io, r, name)) return KEPT;
     if (!(r->flags & SPARSE)) fill(io, r, 0, r->size);
+  } else if (RARELY(r->kind == CALL)) {
+    return ready_call(io, r);
   } else if (RARELY(io->filler)) {
     order_piece(io->filler, io->upcoming);
   } else return 0;
@@ -527,6 +530,7 @@ double perform(Files *io, Request *r, const char *name) {
     case RENAME: return call(SYS_renameat2, r->folder, (long)name, r->folder, (long)(name + strlen(name) + 1), 0);
     case SETATTR: return call(SYS_utimensat, r->folder, (long)name, 0, AT_SYMLINK_NOFOLLOW, 0);
     case CLOSE: return close_held(io);
+    case CALL: return perform_call(io, r, name);
     case RANGE:
     case WRITE:
     case REFUSED: break;

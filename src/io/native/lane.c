@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "lane.h"
+#include "calls.h"
 #include "progress.h"
 #include "schedule.h"
 #include "urgency.h"
@@ -54,7 +55,7 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.queue_length - 1;
   l->io = (Files){.marks = l->marks, .origin = s.origin, .buffer = m + shared + -(uintptr_t)(m + shared) % alignment,
     .buffer_bytes = s.buffer_bytes, .held = (File *)(l + 1), .held_count = s.files, .expects_new = true,
-    .keeps_pages = s.keeps_pages || is_small, .is_on_fuse = s.is_on_fuse};
+    .keeps_pages = s.keeps_pages || is_small, .is_on_fuse = s.is_on_fuse, .handles = share_handles(s.handles)};
   for (uint32_t i = 0; i <= s.files; i++) l->io.held[i].fd = -1;
   if (load && !join_load(l, load, index)) return free_lane(l), (Lane *)0;
   if (s.has_filler && start_filler(&l->filler, l->io.buffer + buffer_room)) l->io.filler = &l->filler;
@@ -64,6 +65,7 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
 void free_lane(Lane *l) {
   if (l->io.filler) dismiss_filler(l->io.filler);
   close_held(&l->io);
+  leave_handles(l->io.handles);
   close_folders(&l->folders, true);
   close_tallies(&l->tallies);
   free(l->folders.held);
@@ -313,6 +315,11 @@ static void ready_request(Lane *l, Request *r, int64_t state, double *t) {
   r->result = state < 0 ? state : 0;
 }
 
+/** Gives a call its start: the time that the program has needed before it is in `pick`. */
+__attribute__((noinline)) static void add_pause(const Lane *l, Request *r, double t) {
+  if (r->pick > 0) r->start = r->pick + (r->flags & FOLLOWS ? t : l->called_at > 0 ? l->called_at : l->marks->start);
+}
+
 Request *next_request(Lane *l, double *t) {
   Marks *m = l->marks;
   uint32_t halt = atomic_load_explicit(&m->halt, memory_order_acquire), tail = GET_NOW(m->tail);
@@ -322,6 +329,7 @@ Request *next_request(Lane *l, double *t) {
   else if (MOSTLY(halt == RUNS && GET_NOW(m->loading))) r = next_of_load(l, t, &state);
   else if (halt == RUNS && atomic_load(&m->head) != tail) r = &l->requests[tail & l->mask];
   if (RARELY(!r)) return SET(m->busy, 0), r;
+  if (RARELY(r->kind == CALL)) add_pause(l, r, *t);
   if (RARELY(r != &l->own)) SET(m->due, r->start), SET(m->busy_op, r->op), SET(m->busy, *t);
   ready_request(l, r, state, t);
   return r;
@@ -439,6 +447,7 @@ void end_request(Lane *l, Request *r) {
   }
   if (MOSTLY(r == &l->own && count_plain(l, r))) return;
   r->moving = moving_ms(m, r, l->io.apart);
+  l->called_at = r->ended;
   bool is_again = r == &l->requests[l->mask + 1], failed = has_failed(r->result);
   if (failed) forget_handles(l, r->result);
   if (r != &l->own) {

@@ -25,6 +25,7 @@ typedef struct {
   bool has_filler;       // see filler.h
   enum Interface interface;
   bool keeps_pages, is_on_fuse; // see Files
+  struct Handles *handles;
 } Sizes;
 
 typedef struct {
@@ -46,6 +47,7 @@ typedef struct {
   Schedule *schedule; // null without a fixed rate
   Int taken_bytes;    // what the current request has taken of it
   double free_at;     // see lanes/counters/lane-waits.ts
+  double called_at;   // when its last CALL has ended; 0 before the first
   Entry *entered;     // whose limit of concurrency this lane counts against
   Allowance *allowance; // null without a limit of operations
   bool is_warm;       // with an allowance: the current request belongs to the warm-up, so it doesn't count

@@ -1,5 +1,6 @@
 // What JavaScript calls. Node and Deno load this module alike. Each JavaScript thread has its own lanes.
 #include "cache.h"
+#include "calls.h"
 #include "contents.h"
 #include "locks.h"
 #include "threads.h"
@@ -20,6 +21,7 @@ static _Thread_local Thread **threads;
 static _Thread_local Lane **lanes;
 static _Thread_local uint32_t thread_count, lane_count;
 static _Thread_local Load *load;
+static _Thread_local Handles *handles;
 static _Thread_local Increases *increases;
 
 typedef struct { double number[ARGUMENTS]; char *data; size_t length; } Arguments;
@@ -69,6 +71,12 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
   return view(env, load, bytes);
 }
 
+/** newHandles(count): places for the files that the calls of the lanes which are opened next keep open. */
+static napi_value new_places(napi_env env, napi_callback_info info) {
+  if (handles || !(handles = new_handles(read_arguments(env, info).number[0]))) return fail(env, ENOMEM);
+  return 0;
+}
+
 /**
  * open(count, queueLength, files, bufferBytes, origin, fillers, interface, usualPages, onFuse): the memory of lanes that share a
  * thread; none if the interface is denied.
@@ -77,7 +85,7 @@ static napi_value open_some(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   uint32_t count = a.number[0];
   Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4], count == 1 && a.number[5] != 0, a.number[6],
-    .keeps_pages = a.number[7] != 0, .is_on_fuse = a.number[8] != 0};
+    .keeps_pages = a.number[7] != 0, .is_on_fuse = a.number[8] != 0, .handles = handles};
   Thread **more_threads = realloc(threads, (thread_count + 1) * sizeof *threads);
   if (more_threads) threads = more_threads;
   Lane **more_lanes = realloc(lanes, (lane_count + count) * sizeof *lanes);
@@ -98,8 +106,9 @@ static void end_all(void *unused) {
   (void)unused;
   while (thread_count > 0) close_thread(threads[--thread_count]);
   if (load) leave_load(load);
+  leave_handles(handles);
   free(threads), free(lanes), free(increases);
-  threads = 0, lanes = 0, lane_count = 0, load = 0, increases = 0;
+  threads = 0, lanes = 0, lane_count = 0, load = 0, handles = 0, increases = 0;
 }
 
 /** sums(lane, into): see collect_sums. */
@@ -240,7 +249,8 @@ static napi_value unclaim(napi_env env, napi_callback_info info) {
 NAPI_MODULE_INIT() {
 #define EXPORT(name, function) {name, 0, function, 0, 0, 0, napi_enumerable, 0}
   const napi_property_descriptor all[] = {
-    EXPORT("newLoad", new_load), EXPORT("open", open_some), EXPORT("poll", poll_all), EXPORT("close", close_all),
+    EXPORT("newLoad", new_load), EXPORT("newHandles", new_places),
+    EXPORT("open", open_some), EXPORT("poll", poll_all), EXPORT("close", close_all),
     EXPORT("sums", read_sums), EXPORT("latencies", read_latencies),
     EXPORT("clock", read_clock), EXPORT("clockCost", clock_cost), EXPORT("urgency", set_urgency),
     EXPORT("setBase", set_base), EXPORT("fill", fill),

@@ -33,6 +33,7 @@ enum Kind {
   RENAME,
   SETATTR,  // sets the times of a file to now
   CLOSE,    // closes the files that the lane holds, even after the deadline
+  CALL,     // a system call of a captured log: see calls.h
 };
 
 enum Flag {
@@ -50,6 +51,7 @@ enum Flag {
   AT_RANDOM = 2048, // RANGE, WRITE of a job: the page cache should read nothing ahead
   IN_ORDER = 4096,  // the same: it should read further ahead
   DROPS = 8192,     // RANGE, WRITE of a job: each pass over the file begins by dropping its cached pages
+  FOLLOWS = 16384,  // CALL: its pause begins when the lane gets it, and not when the request before has ended
 };
 
 /** Results below 0 are -errno, or one of these. */

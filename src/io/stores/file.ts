@@ -132,15 +132,19 @@ export class FileStore implements QueueStore {
   }
 
   #writeName(op: Operation, queue: RequestQueue, slot: number, dir: string, name: string, newName?: string): void {
+    queue.writeName(slot, this.writeHeld(op, queue, slot, dir).prefix, name, newName)
+  }
+
+  /** Gives a request its folder, and holds that open until `end`. */
+  writeHeld(op: Operation, queue: RequestQueue, slot: number, dir: string): HeldFolder {
     const held = this.#folders.hold(
       dir === '' ? this.#root : this.#root + dir,
       op.step === 'put' || op.step === 'mkdir',
     )
-    // It stays open until the operation has ended.
     held.users++
     op.folder = held
     queue.words[2 * queue.at(slot) + REQUEST_WORD.FOLDER] = held.fd
-    queue.writeName(slot, held.prefix, name, newName)
+    return held
   }
 
   #writeFolder(op: Operation, queue: RequestQueue, slot: number, dir: string): void {

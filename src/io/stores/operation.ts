@@ -5,8 +5,8 @@ import type { DataSpec, OpName, OpOptions, SizeSpec } from '../../work/types.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
 
-/** `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. */
-export type Step = OpName | 'bulk' | 'close'
+/** `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. `call`: a system call of a captured log. */
+export type Step = OpName | 'bulk' | 'close' | 'call'
 
 /** What an operation of a workload counts as. */
 export interface Purpose {
@@ -93,6 +93,8 @@ export class Operation {
   folder: object | null = null
   /** Position of the object in the agent's share of a prepare, of the operation in a log or in its job, or of its step in a training. */
   item = 0
+  /** In a replay of copies: which of the agent's copies it belongs to. */
+  round = 0
   /** In a stage with `opsMax`: it was chosen for the warm-up, so it doesn't count, however late it begins. */
   isWarm = false
 

@@ -42,6 +42,7 @@ export interface Native {
   directUnit(fd: number): number
   blockUnit(fd: number): number
   urgency(level: number): void
+  newHandles(count: number): void
   newLoad(bytes: number): ArrayBuffer
   sums(lane: number, into: Float64Array): number
   latencies(key: number, into: Float64Array): number
@@ -91,7 +92,8 @@ export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
   const { lanes, queueLength, files, rings, transferBytes, hasFillers } = sizes
-  const { hugePages = true, isOnFuse = false } = sizes
+  const { hugePages = true, isOnFuse = false, handles = 0 } = sizes
+  if (handles > 0) library.newHandles(handles)
   const origin = library.clock() - performance.now() * NS_PER_MS
   const open = (count: number, through: (typeof INTERFACES)[number]): RequestQueue[] =>
     library

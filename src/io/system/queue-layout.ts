@@ -16,6 +16,7 @@ export const KIND = {
   RENAME: 11,
   SETATTR: 12,
   CLOSE: 13,
+  CALL: 14,
 } as const
 
 export const FLAG = {
@@ -33,6 +34,7 @@ export const FLAG = {
   AT_RANDOM: 2048,
   IN_ORDER: 4096,
   DROPS: 8192,
+  FOLLOWS: 16384,
 } as const
 
 /** Results below 0 are -errno, or one of these. */

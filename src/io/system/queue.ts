@@ -147,6 +147,16 @@ export class RequestQueue {
     if (newName !== undefined) this.#writeOne(start, newName)
   }
 
+  /** Writes the paths of a call, below the folder of its request. Their caller has made sure that they fit, and stay inside. */
+  writePaths(slot: number, ...paths: readonly Uint8Array[]): void {
+    let start = this.#nameStart(slot)
+    for (const path of paths) {
+      this.#bytes.set(path, start)
+      start += path.length
+      this.#bytes[start++] = 0
+    }
+  }
+
   /** Returns where the next name may begin. */
   #writeOne(start: number, name: string): number {
     const bytes = this.#bytes
@@ -204,6 +214,8 @@ export interface LaneSizes {
   readonly hugePages?: boolean
   /** Some files may be on a mounted bucket, which can't change their sizes. Default: no. */
   readonly isOnFuse?: boolean
+  /** The places for the files that the calls of a captured log open, for all lanes together. Default: none. */
+  readonly handles?: number
   /** Of each lane with a fixed rate. Only workers need them: the C module has them in its load. */
   readonly schedules?: readonly (SharedSchedule | undefined)[]
 }

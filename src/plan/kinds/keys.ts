@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { METRICS, type MetricExpectation, type MetricName, metricOf, type Unit } from '../../criteria/mod.ts'
 import { THREADS_MAX } from '../../work/limits.ts'
-import { MEASURED_OPS, OPERATIONS, OPS } from '../../work/operations.ts'
+import { MEASURED_OPS, OPERATIONS, WORKLOAD_OPS } from '../../work/operations.ts'
 import type { RateSpec } from '../../work/types.ts'
 import { lanesMax } from '../language/schema-storage.ts'
 import {
@@ -174,7 +174,7 @@ const narrowLimits = Object.fromEntries(
 const narrowLimitsOfOp = z.strictObject(narrowLimits).optional()
 
 /** Results count a multi_delete as deletes. */
-export const workloadOps = OPS
+export const workloadOps = WORKLOAD_OPS
 export const programOps = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== undefined)
 
 /** Returns the schema of a stage's key `expect`, with limits for all operations together and for each of `ops`. */

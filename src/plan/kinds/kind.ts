@@ -180,6 +180,8 @@ export interface StagePart<Work extends StageWork = StageWork> {
   readonly times?: { readonly word: string; readonly count: number; readonly isImplied?: true }
   /** An iteration that isn't measured comes before each measured one. Its name ends with this text. */
   readonly setup?: string
+  /** It isn't measured, and only sets up or tidies for another part. */
+  readonly isSetup?: boolean
   /** The operations whose expectations it is judged by. Default: all. None: it only prepares a later part. */
   readonly judged?: readonly string[]
   /** Missing if no duration ends it. `extraMs`: it may go on for this long after its duration. */

@@ -11,9 +11,23 @@ import { integrity } from './integrity/stage.ts'
 import type { StageKind } from './kind.ts'
 import { replayWithTraces as replay } from './kv-cache/stage.ts'
 import { prepare } from './prepare/stage.ts'
+import { replayCopies } from './replay/copies.ts'
 import { validation } from './validation/stage.ts'
 
-const table = { validation, prepare, execute, hybrid, cleanup, custom, fio, replay, checkpoint, integrity, consistency }
+const table = {
+  validation,
+  prepare,
+  execute,
+  hybrid,
+  cleanup,
+  custom,
+  fio,
+  replay,
+  replay_copies: replayCopies,
+  checkpoint,
+  integrity,
+  consistency,
+}
 
 export type StageType = keyof typeof table
 export const kinds: Readonly<Record<StageType, StageKind>> = table

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import type { SkewSpec } from '../../work/objects/skew.ts'
-import { OPERATIONS, OPS, type OpName } from '../../work/operations.ts'
+import { OPERATIONS, type OpName, WORKLOAD_OPS } from '../../work/operations.ts'
 import type { RateSpec } from '../../work/types.ts'
 import { endpointsMax } from './endpoints.ts'
 import { profiles, requestKeys } from './object-storage.ts'
@@ -193,8 +193,8 @@ export const ioRate = z
   )
   .transform(rateSpecOf)
 
-const blockOps = OPS.filter((op) => OPERATIONS[op].isOnBlocks)
-const dataOps = OPS.filter((op) => OPERATIONS[op].group !== 'meta')
+const blockOps = WORKLOAD_OPS.filter((op) => OPERATIONS[op].isOnBlocks)
+const dataOps = WORKLOAD_OPS.filter((op) => OPERATIONS[op].group !== 'meta')
 
 /** Keys that only some operations use. With others, validation says that they have no effect. */
 export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
@@ -217,7 +217,9 @@ export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** A multi_delete is a delete of many objects with one request. */
-const writtenOps = OPS.flatMap((op): (OpName | 'multi_delete')[] => (op === 'delete' ? [op, 'multi_delete'] : [op]))
+const writtenOps = WORKLOAD_OPS.flatMap((op): (OpName | 'multi_delete')[] =>
+  op === 'delete' ? [op, 'multi_delete'] : [op],
+)
 
 /** The only kind of storage on which an operation of a plan works; undefined if it works on both. */
 export function storageOfOp(op: OpName | 'multi_delete'): 'files' | 'objects' | undefined {

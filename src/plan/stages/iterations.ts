@@ -3,6 +3,7 @@
 import type { z } from 'zod'
 import { axisRank, type IterationOutline } from '../../criteria/mod.ts'
 import { durationText, parseByteRate, shortSizeText, sizeText } from '../../shared/quantities.ts'
+import { COPIES_MAX } from '../../work/kinds/replay/data.ts'
 import { THREADS_MAX } from '../../work/limits.ts'
 import {
   acceleratorsMax,
@@ -264,6 +265,7 @@ const valuesOfSetting: Readonly<Record<string, z.ZodType<string>>> = {
   depth: count(1, lanesMax).transform(String),
   threads: count(1, THREADS_MAX).transform(String),
   accelerators: count(1, acceleratorsMax).transform(String),
+  copies: count(1, COPIES_MAX).transform(String),
   agents: count(1, agentsMax).transform(String),
   io_rate: anyRate(1).transform((rate) => (typeof rate === 'number' ? String(rate) : `${rate.amount}${rate.unit}`)),
   block_size: blockSize.transform(sizeText),
@@ -305,7 +307,8 @@ export function* iterationsOf(stage: string, parts: readonly StagePart[], repeat
           const durationMs = of.time === undefined ? null : (ms ?? null)
           const common = { of, part, steps, repeat, durationMs }
           if (of.setup !== undefined) yield { ...common, name: name + of.setup, role: 'setup' }
-          yield { ...common, name, role: pass.answers && of.judged?.length !== 0 ? 'answer' : 'measured' }
+          const role = pass.answers && of.judged?.length !== 0 ? 'answer' : 'measured'
+          yield { ...common, name, role: of.isSetup === true ? 'setup' : role }
         }
       }
     }

@@ -10,20 +10,38 @@ import { knownVariables } from '../../work/kinds/fio/known-options.ts'
 import { nameFrom, variablesOf } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 
+type Settings = Readonly<Record<string, string | number | null>>
+
 /**
  * Returns the YAML of a plan that replays one log. `log`: a full path. `settings`: keys of the stage; null: its default. `cleans`: delete
  * the blocks of a trace afterwards.
  */
-export function planOfLog(
-  log: string,
-  settings: Readonly<Record<string, string | number | null>>,
-  cleans = false,
-): string {
-  const given = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null))
+export function planOfLog(log: string, settings: Settings, cleans = false): string {
   return planOfStage(
-    { name: 'replay', order: 2, type: 'replay', log, ...given },
+    { name: 'replay', order: 2, type: 'replay', log, ...givenIn(settings) },
     ...(cleans ? [{ order: 3, type: 'cleanup' }] : []),
   )
+}
+
+/** Returns the YAML of a plan that plays copies of a log in `folder`, and then removes that. Several numbers of `copies` are a sweep. */
+export function planOfCopies(
+  log: string,
+  folder: string,
+  copies: readonly number[] | null,
+  settings: Settings,
+): string {
+  const counts = copies?.toSorted((a, b) => a - b) ?? [1]
+  const amount = counts.length > 1 ? { steps: { copies: counts } } : { copies: counts[0] }
+  const stages = [
+    { type: 'validation' },
+    { name: 'replay', type: 'replay_copies', log, ...amount, ...givenIn(settings) },
+    { type: 'cleanup', remove_folders: true },
+  ]
+  return stringify({ target: folder, stages }, { lineWidth: 0 })
+}
+
+function givenIn(settings: Settings): Settings {
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null))
 }
 
 /** Validates the stages, then runs them. */

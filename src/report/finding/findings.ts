@@ -18,7 +18,7 @@ import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { varyingParts } from '../study/varying.ts'
 
 /** Steps that differ only in these settings ask for more or less of the same load, so they share a finding. */
-const AMOUNTS = [...LANES, 'io_rate', 'agents', 'threads', 'accelerators']
+const AMOUNTS = [...LANES, 'io_rate', 'agents', 'threads', 'accelerators', 'copies']
 
 export interface StageFinding extends Finding {
   /** Its stage or phase, with the settings that tell it from others of that name: "get 4KiB". */

@@ -1,6 +1,6 @@
 /** Tables with the columns of sai3-bench, for its users' tools. Pure. */
 
-import { OPERATIONS, OPS } from '../../work/operations.ts'
+import { OPERATIONS, WORKLOAD_OPS } from '../../work/operations.ts'
 import type { OpStats } from '../../work/results/result-schema.ts'
 import { mergeIgnoringBucket, summaryOfOp, withoutJobs } from '../figures/by-op.ts'
 
@@ -22,7 +22,7 @@ const resultColumns = [
 
 /** sai3-bench gives its aggregate rows these numbers, which sort them after the buckets. */
 const aggregates: readonly { operation: string; index: number; ops: readonly string[] }[] = [
-  { operation: 'META', index: 97, ops: OPS.filter((op) => OPERATIONS[op].group === 'meta') },
+  { operation: 'META', index: 97, ops: WORKLOAD_OPS.filter((op) => OPERATIONS[op].group === 'meta') },
   { operation: 'GET', index: 98, ops: ['get'] },
   { operation: 'PUT', index: 99, ops: ['put'] },
 ]

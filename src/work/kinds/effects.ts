@@ -10,6 +10,7 @@ import { effectsOfWorkload } from './execute/effects.ts'
 import { effectsOfFio } from './fio/effects.ts'
 import { effectsOfIntegrity } from './integrity/effects.ts'
 import { effectsOfPrepare } from './prepare/effects.ts'
+import { effectsOfCopies, isOfCopies } from './replay/effects.ts'
 import { effectsOfValidation } from './validation/effects.ts'
 
 type EffectsOf<Work> = (work: Work) => Effects
@@ -30,6 +31,7 @@ const EFFECTS: { readonly [Type in keyof Works]?: EffectsOf<Works[Type]> } = {
 /** Returns what a stage creates, replaces and removes, on any agent. Throws IoError BAD_WORK. */
 export function effectsOf(work: StageWork): Effects {
   if (isCheckpoint(work)) return effectsOfCheckpoint(work)
+  if (isOfCopies(work)) return effectsOfCopies(work)
 
   const row = EFFECTS[work.type] as EffectsOf<StageWork> | undefined
   return row?.(work) ?? {}

@@ -10,6 +10,7 @@ import { type FioWork, fioCauses, fioResult, groupSchema } from './fio/data.ts'
 import { endSchema, livesSchema } from './fio/ends.ts'
 import { type IntegrityWork, integrityCauses, integrityResult } from './integrity/data.ts'
 import { KV_CACHE_FOLDER, type KvCacheWork, kvCacheCauses, kvCacheFolders, kvCacheResult } from './kv-cache/data.ts'
+import { type CopiesWork, copiesCauses, copiesResult } from './replay/data.ts'
 
 export { PROMISES } from './consistency/data.ts'
 export { faultOfOneMount } from './consistency/one-mount.ts'
@@ -23,7 +24,7 @@ export interface KindWorks {
 }
 
 /** Fields of `ExecuteWork` that turn a workload into another kind. */
-export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
+export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork, CopiesWork {}
 
 /** The names of the folders in which a kind puts objects into any subfolder. */
 export const DEEP_PUT_FOLDERS: readonly string[] = [KV_CACHE_FOLDER]
@@ -36,6 +37,7 @@ export const KIND_RESULTS = {
   ...checkpointResult,
   ...acceleratorsResult,
   ...kvCacheResult,
+  ...copiesResult,
   ...fioResult,
   ...integrityResult,
   ...consistencyResult,
@@ -45,6 +47,7 @@ export const KIND_RESULTS = {
 export const KIND_CAUSES = {
   ...checkpointCauses,
   ...kvCacheCauses,
+  ...copiesCauses,
   ...fioCauses,
   ...integrityCauses,
 }
@@ -52,7 +55,7 @@ export const KIND_CAUSES = {
 /** What a cleanup knows about an earlier run beyond its plan, such as data whose names don't follow from that plan. */
 export const leftBehindSchema = z.object({
   /** Below the targets. They are deleted with all that is in them, so no other name is accepted. */
-  folders: z.array(z.string().regex(/^(integrity|consistency)-[0-9a-f]{12}\/$/)),
+  folders: z.array(z.string().regex(/^(integrity|consistency|replay)-[0-9a-f]{12}\/$/)),
   /** Those of fio. `lives`: when the run's attempts were alive. */
   files: z.array(groupSchema.extend({ agent: text(256), lives: livesSchema.default([]) })),
   /** How fio has left its files in each folder. A folder in which it was killed has no entry. */

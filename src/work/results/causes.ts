@@ -201,6 +201,7 @@ export const IO_CAUSES = {
     text: 'The replay left out {count:} of {all:row} of its log, such as {example}',
     advice: 'Name each operation GET, PUT, HEAD, LIST or DELETE, with its object, or remove such rows from the log',
   },
+  // Only in folders of format 12 or older.
   LOG_WITHOUT_SIZES: {
     ...missing,
     when: 'The replay log has no column "bytes", so {count} puts wrote 0 bytes',

@@ -53,7 +53,7 @@ it.each([
 })
 
 describe('pods', () => {
-  const options = { agents: 2, image: 'x', user: { uid: 7, gid: 8 }, template: {}, inputs: [] }
+  const options = { agents: 2, image: 'x', user: { uid: 7, gid: 8 }, template: {} }
 
   it('change the owner of files only on volumes of their own', () => {
     const volumes = [

@@ -70,6 +70,11 @@ export const USES: readonly Use[] = [
   },
   { script: 'paceline replay log.csv --agents 1', prints: VERDICT, loads: commands('replay') },
   {
+    script: 'mkdir app; paceline capture --in app --out app.log -- touch app/a; paceline replay app.log --target app',
+    prints: /Captured \d+ operations.*(PASSED|DOUBTFUL)/s,
+    loads: commands('capture/capture'),
+  },
+  {
     script: 'paceline accept . --for limits.yaml --agents 1',
     prints: /errors below.*ACCEPTED/s,
     loads: commands('accept'),

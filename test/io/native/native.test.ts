@@ -82,7 +82,7 @@ it.skipIf(!hasCompiler)('queue-layout.ts and load-layout.ts describe the layouts
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'request load maths skew system urgency cache contents filler tally occupancy progress job-files file-calls held-files files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
+    'request load maths skew system urgency cache contents filler tally occupancy progress job-files file-calls held-files calls files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`

@@ -13,20 +13,20 @@ type Kind = 'size' | 'duration' | 'number' | 'throughput' | 'percentage'
 /** `p99_*` stands for the limits `p99_above` and `p99_below`. */
 const KEYS: Readonly<Record<Kind, string>> = {
   size: `
-    block_size file_size fixed keep_free max max_size mean min min_size object_size offset part_size range_size size size_distribution
+    block_size file_size fixed keep_free max max_size mean min min_size object_size offset part_size put_size range_size size size_distribution
     size_spec std_dev`,
   duration: `
     agent_barrier_timeout agent_ready_timeout at backoff_duration compute default_agent_barrier_timeout default_heartbeat_interval
     default_query_timeout default_straggler_grace duration every heartbeat_interval interval max_duration op_timeout post_prepare_delay
     query_timeout rejoin round settle straggler_grace timeout timeout_seconds timeout_secs warmup_period
-    checkpoint_* first_byte_* max_* mean_* p50_* p90_* p95_* p99_* p999_* pause_* prefix_load_* recovery_* stale_*`,
+    checkpoint_* first_byte_* max_* mean_* p50_* p90_* p95_* p99_* p999_* pause_* prefix_load_* recovery_* stale_* took_*`,
   number: `
-    accelerators at_most batch batch_size cache_blocks compress_factor concurrency concurrency_override count dedup_factor
+    accelerators at_most batch batch_size cache_blocks compress_factor concurrency concurrency_override copies count dedup_factor
     default_missed_threshold default_query_retries depth epochs error_rate_threshold error_rate_window expected_tasks files_per_dir
     files_per_job initial_retry_delay_ms io_rate iops jobs key_prefix_shards max_error_share max_retries max_retry_delay_ms max_total_errors
     missed_threshold objects order page_size part_concurrency partition_overlap prefetch query_retries ranks repeat retry_backoff_multiplier
     retry_jitter_factor shift speed threads versioned_tasks versions weight width window zipf
-    accelerators_* broken_promises_* lost_* names_* names_per_listing_* ops_*`,
+    accelerators_* broken_promises_* copies_* lost_* names_* names_per_listing_* ops_*`,
   throughput: 'throughput throughput_*',
   percentage: 'gain_* hot needed range share slope busy_* efficiency_* errors_* hits_*',
 }

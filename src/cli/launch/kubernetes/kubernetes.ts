@@ -1,10 +1,7 @@
 /** Pods as hosts, through the user's kubectl and its current context. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { createReadStream } from 'node:fs'
-import { readdir, stat } from 'node:fs/promises'
 import { connect } from 'node:net'
-import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../../shared/errors.ts'
@@ -23,7 +20,6 @@ import { CONTAINER, RUN_LABEL } from './pod-template.ts'
 import {
   claimOf,
   hasOwnClaims,
-  inputsToCopy,
   OWN_CLAIM_LABEL,
   type Pod,
   type PodOptions,
@@ -75,8 +71,6 @@ export class KubernetesLauncher implements Launcher {
   #context: string | null
   #namespace: string | null
   #pods: readonly Pod[] = []
-  /** New pods that still lack the input files. */
-  readonly #bare = new Set<string>()
   /** Settles when the pods of this run exist; null while this command owns none. */
   #created: Promise<unknown> | null = null
   #isReleased = false
@@ -154,7 +148,6 @@ export class KubernetesLauncher implements Launcher {
     if (nodes < agents && !isOnOneNode)
       say(`warning: ${agents} pods run on ${plural(nodes, 'node')}, so some share processors and network`)
     await this.#warnOfOtherRuns()
-    await Promise.all(this.#pods.map(async ({ name }) => await copyTo(await this.connect(name), inputsToCopy(pods))))
     return all
   }
 
@@ -272,10 +265,7 @@ export class KubernetesLauncher implements Launcher {
       throw new HostError('KUBERNETES_FAILED', target, `the pod is ${pod ? 'being deleted' : 'gone'}`)
     if (pod.state !== 'running')
       throw new HostError('KUBERNETES_FAILED', target, `the pod is not running: ${printable(pod.reason)}`)
-    const host = new PodHost(pod, this.#flags)
-    if (this.#options.pods !== null && this.#bare.has(target)) await copyTo(host, inputsToCopy(this.#options.pods))
-    this.#bare.delete(target)
-    return host
+    return new PodHost(pod, this.#flags)
   }
 
   /**
@@ -289,7 +279,6 @@ export class KubernetesLauncher implements Launcher {
       await this.#kubectl('delete the pod', ['delete', 'pod', target, '--wait=false', '--ignore-not-found'])
       return
     }
-    this.#bare.add(target)
     const created = this.#kubectl(
       'create the pod',
       ['create', '-f', '-'],
@@ -392,19 +381,6 @@ function notStarted(count: number, all: number, lines: readonly string[]): Pacel
     'PODS_NOT_STARTED',
     [`Cannot start: ${count} of ${all} pods did not start`, ...lines].join('\n'),
   )
-}
-
-async function filesOf(input: string): Promise<string[]> {
-  if (!(await stat(input)).isDirectory()) return [input]
-  const entries = await readdir(input, { recursive: true, withFileTypes: true })
-  return entries.filter((one) => one.isFile()).map((one) => path.join(one.parentPath, one.name))
-}
-
-async function copyTo(pod: Host, inputs: readonly string[]): Promise<void> {
-  for (const file of (await Promise.all(inputs.map(filesOf))).flat()) {
-    const copied = await pod.run('mkdir -p "${1%/*}" && cat > "$1"', [file], createReadStream(file))
-    if (copied.code !== 0) throw failed(`Cannot copy ${file} to ${pod.target}: ${whyFailed(copied)}`)
-  }
 }
 
 class PodHost extends Host {

@@ -25,7 +25,6 @@ export const kubernetes: LauncherMaker = {
       user: command.runAs,
       template,
       volume: volumeOf(command, folders),
-      inputs,
       isReplaced: hasRejoin(plan),
     }
     const isCleanup = command.cleanupRun !== null

@@ -1,6 +1,5 @@
 /** The pods of a run on Kubernetes: their manifests, and what their status means. Pure. */
 
-import path from 'node:path'
 import { z } from 'zod'
 import { sha256 } from '../../../shared/sha256.ts'
 import { CONTAINER, mergeManifests, type PodTemplate, peerOf, RUN_LABEL } from './pod-template.ts'
@@ -40,8 +39,6 @@ export interface PodOptions {
   readonly template: PodTemplate
   /** Null for object storage. */
   readonly volume: Volume | null
-  /** Absolute paths of files or folders on this machine that are copied to the same place in each pod. */
-  readonly inputs: readonly string[]
   /** A lost pod is replaced, so a volume of its own must outlive it. */
   readonly isReplaced?: boolean
   /** The claim can only be attached to one node. */
@@ -53,14 +50,6 @@ export function runLabel(runId: string): string {
   if (/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(runId)) return runId
   const plain = runId.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')
   return `${plain.slice(0, 31)}-${sha256(runId).slice(0, 8)}`
-}
-
-/**
- * Returns the input files and folders that must be copied into each pod. Inputs below the volume are expected to be there already: a run
- * doesn't write what it didn't announce.
- */
-export function inputsToCopy({ inputs, volume }: PodOptions): string[] {
-  return inputs.filter((input) => volume === null || !input.startsWith(`${volume.path}/`))
 }
 
 /**
@@ -102,13 +91,11 @@ export function podNamed(name: string, runId: string, options: PodOptions): obje
   const limits = peerOf(template).resources?.limits ?? {}
   // Our request could be above the template's limit. Without a request, Kubernetes requests the limit.
   const requests = Object.fromEntries(Object.entries(USUAL_REQUESTS).filter(([name]) => !(name in limits)))
-  const writable = new Set(['/tmp', ...inputsToCopy(options).map((input) => path.dirname(input))])
-  writable.delete(volume?.path ?? '')
   const labels = labelsOf(runId)
   const otherPods = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: labels } }
   const mounts = [
     { name: 'cache', mountPath: CACHE, source: { emptyDir: {} } },
-    ...[...writable].map((mountPath, at) => ({ name: `files-${at}`, mountPath, source: { emptyDir: {} } })),
+    ...(volume?.path === '/tmp' ? [] : [{ name: 'files-0', mountPath: '/tmp', source: { emptyDir: {} } }]),
     ...(volume === null
       ? []
       : [

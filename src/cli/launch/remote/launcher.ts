@@ -60,7 +60,7 @@ export interface Launcher {
 export interface NewRun extends Announced {
   readonly command: Options<'run'>
   readonly runId: string
-  /** Absolute paths of local files that the agents read. */
+  /** The full paths of the logs on this machine that the agents replay. */
   readonly inputs: readonly string[]
 }
 

@@ -116,6 +116,8 @@ export class Restarts {
       else if (host !== null) void this.#close(host)
       host = ready.host
       const failedMs = watched.wasSeen ? 0 : Math.min(FAILED_PAUSE_MAX_MS, 2 * watched.failedMs + PAUSE_MS)
+      // A new pod has nothing yet. If this fails, the peer says that it lacks its log.
+      await this.#options.settings.logs?.copyTo(host, agent.folder).catch(() => {})
       watched = { peer: this.#start(ready, agent.folder), wasSeen: false, failedMs }
     }
   }

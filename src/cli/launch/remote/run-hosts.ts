@@ -16,6 +16,7 @@ import { say } from '../../terminal/say.ts'
 import type { PeerSet, StartedPeers } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
 import { withAbsent } from './absent-hosts.ts'
+import { BroughtLogs } from './bring-logs.ts'
 import { checkHosts, type ReadyHost } from './check-hosts.ts'
 import { DeathWatch } from './death-watch.ts'
 import { JOINED_HOSTS, nameHosts, planHosts } from './host-list.ts'
@@ -25,7 +26,7 @@ import { HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
 import { installOnAll } from './install.ts'
 import { abortCommand, attachCommand, type Launcher, type NewRun } from './launcher.ts'
 import { checkThisMachine } from './limits.ts'
-import { peerFolder, type RemotePeer, shellVariables, stateOf } from './remote-peer.ts'
+import { peerFolder, type RemotePeer, removeFolder, shellVariables, stateOf } from './remote-peer.ts'
 import { type AtStart, saveRun } from './run-state.ts'
 import { needsOf, startPeer } from './start-peer.ts'
 import { startedText } from './started.ts'
@@ -43,6 +44,7 @@ export class HostPeers implements PeerSet {
   readonly #announced: Pick<NewRun, 'announcement' | 'line'>
   readonly #launcher: Launcher
   readonly #ownFolders: readonly string[]
+  readonly #inputs: readonly string[]
   readonly #startedAt = new Date()
   #targets: readonly string[] = []
   #hosts: readonly ReadyHost[] = []
@@ -51,13 +53,18 @@ export class HostPeers implements PeerSet {
   #deathWatch: DeathWatch | null = null
   #secret = ''
 
-  constructor({ command, runId, plan, announcement, line }: NewRun, launcher: Launcher, ownFolders: readonly string[]) {
+  constructor(
+    { command, runId, plan, inputs, announcement, line }: NewRun,
+    launcher: Launcher,
+    ownFolders: readonly string[],
+  ) {
     this.#runId = runId
     this.#command = command
     this.#announced = { announcement, line }
     this.#plan = plan
     this.#launcher = launcher
     this.#ownFolders = ownFolders
+    this.#inputs = inputs
   }
 
   /**
@@ -66,6 +73,22 @@ export class HostPeers implements PeerSet {
    */
   flags(): Partial<Options<'run'>> {
     return this.#command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
+  }
+
+  #folderOf({ facts, name }: ReadyHost): string {
+    return peerFolder(facts.home, this.#runId, this.#startedAt, name)
+  }
+
+  /** Throws if a host hasn't got them, or after a stop. No peer will run then, so this removes their folders. */
+  async #bringLogs(signal: AbortSignal): Promise<BroughtLogs> {
+    const logs = await BroughtLogs.read(this.#inputs)
+    const copies = await Promise.allSettled(this.#hosts.map((ready) => logs.copyTo(ready.host, this.#folderOf(ready))))
+    const failed = copies.find((copy) => copy.status === 'rejected')
+    if (failed === undefined && !signal.aborted) return logs
+
+    const used = this.#inputs.length === 0 ? [] : this.#hosts
+    await Promise.allSettled(used.map((ready) => removeFolder(ready.host, this.#folderOf(ready))))
+    throw failed?.reason ?? signal.reason
   }
 
   async start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers> {
@@ -95,16 +118,17 @@ export class HostPeers implements PeerSet {
     this.#secret =
       secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)
     if (!this.#secret.endsWith('\n')) this.#secret += '\n'
-    stop.orderly.throwIfAborted()
+    const logs = await this.#bringLogs(stop.orderly)
     const settings = {
-      ...{ runId: this.#runId, command: this.#command, plan: this.#plan, secret: this.#secret, environment },
+      ...{ runId: this.#runId, command: this.#command, plan: this.#plan, secret: this.#secret, logs },
+      environment,
       ownFolders: this.#ownFolders,
       started: startedText({ command: { ...this.#command, ...this.flags() }, ownFolders: this.#ownFolders }),
     }
     const joined = this.#hosts.slice(0, JOINED_HOSTS)
     const agents = this.#hosts.map((ready) => {
       const others = joined.filter((other) => other !== ready).map(({ facts }) => facts.addresses)
-      const folder = peerFolder(ready.facts.home, this.#runId, this.#startedAt, ready.name)
+      const folder = this.#folderOf(ready)
       return { ...ready, folder, atStart: atStartOf(ready), peer: startPeer(ready, settings, { folder, others }) }
     })
     for (const { peer } of agents) void failIfEndedEarly(peer, () => this.#run?.isWatched === true).catch(onFailure)

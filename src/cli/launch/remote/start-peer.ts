@@ -6,6 +6,7 @@ import { type FaultKind, faultFlagsIn } from '../../../shared/deeds.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
+import type { BroughtLogs } from './bring-logs.ts'
 import type { Needs, ReadyHost } from './check-hosts.ts'
 import { multiaddrOf } from './host.ts'
 import { agentWords } from './install.ts'
@@ -19,6 +20,8 @@ export interface PeerSettings extends PeerInput {
     'port' | FaultKind | 'allow' | 'endpoint' | 'insecure' | 'proxy' | 'vmIdentity'
   >
   readonly plan: Plan
+  /** A command that has attached has none: the hosts have got them at the start. */
+  readonly logs?: BroughtLogs
 }
 
 interface OnePeer {

@@ -1,8 +1,103 @@
-/** Findings of a replay. It only counts operations, but its log decides how many there are in each second. Pure. */
+/** Findings of a replay: how long its copies took, and how many of them the storage keeps up with. Pure. */
 
-import type { Findings } from '../../findings.ts'
+import { z } from 'zod'
+import { formatCount, formatSeconds } from '../../../shared/format.ts'
+import { type AgentResult, type Findings, ofWholeStage, type StageWith, type ValuesIn } from '../../findings.ts'
+
+/** The storage keeps up if the replay takes at most this many times as long as the recording. */
+const SLOWER_MAX = 1.1
+const TYPES = ['replay', 'replay_copies']
+
+const number = z.number()
+
+const fields = {
+  replayed: z
+    .object({ copies: number, seconds: number, recordedSeconds: number.nullable(), keepsUp: z.boolean().nullable() })
+    .optional()
+    .describe(
+      'how many [copies of a log](../guide/replays.md#how-many-copies) were played, how long that and the recording took, and whether the storage kept up',
+    ),
+}
+
+type Own = ValuesIn<typeof fields>
+type ReplayStage = StageWith<Own>
 
 export const replay = {
-  inputOf: (type) => (type === 'replay' ? 'log' : undefined),
-  setsOwnPace: (_, type) => type === 'replay',
-} as const satisfies Findings
+  fields,
+  join,
+  metrics: {
+    copies: {
+      title: 'copies kept up',
+      description: 'number of copies of a log, or 0 if they had errors or took over 1.1 times as long as recorded',
+      unit: 'count',
+      better: 'higher',
+      isRate: true,
+      takesWorst: true,
+      isSecondary: true,
+      ofStage: ofWholeStage(({ replayed: all }) => (all?.keepsUp == null ? null : all.keepsUp ? all.copies : 0)),
+    },
+    took: {
+      title: 'took',
+      description: 'time until all copies of a log were played',
+      unit: 's',
+      better: 'lower',
+      isRate: true,
+      ofStage: ofWholeStage(({ replayed }) => replayed?.seconds),
+      cells,
+    },
+  },
+  answer,
+  inputOf: (type) => (TYPES.includes(type) ? 'log' : undefined),
+  // A log decides how many operations there are in each second, and on each agent.
+  setsOwnPace: (_, type) => TYPES.includes(type),
+  isUneven: ({ replayed }) => replayed !== undefined,
+} as const satisfies Findings<Own>
+
+/** The slowest agent gives the replay its time. Empty for other stages. */
+function join(agents: readonly AgentResult[]): Own {
+  const results = agents.map(({ result }) => result)
+  const first = results.find(({ replayed }) => replayed !== undefined)?.replayed
+  if (first === undefined) return {}
+
+  const { copies, recordedSeconds } = first
+  const seconds = Math.max(...results.map((result) => result.seconds))
+  // An operation that fails may be quick, but does no work.
+  const isWhole = results.every(({ status, stats }) => status === 'ok' && stats.every(({ errors }) => errors === 0))
+  const keepsUp = recordedSeconds === null ? null : isWhole && seconds <= SLOWER_MAX * recordedSeconds
+  return { replayed: { copies, seconds, recordedSeconds, keepsUp } }
+}
+
+function cells({ replayed }: ReplayStage): Record<string, string> {
+  return replayed?.recordedSeconds == null ? {} : { recorded: formatSeconds(replayed.recordedSeconds) }
+}
+
+/** Says up to which number of copies the storage keeps up. For one number, it compares the time with that of the recording. */
+function answer(iterations: readonly ReplayStage[]): string {
+  const played = iterations.flatMap(({ replayed, outcome }) =>
+    replayed?.recordedSeconds == null || outcome !== 'complete' ? [] : replayed,
+  )
+  const [first] = played
+  if (first === undefined) return ''
+  if (played.length === 1) {
+    const times = `${formatSeconds(first.seconds)}, against ${formatSeconds(first.recordedSeconds ?? 0)} when it was recorded`
+    return `The replay${first.copies === 1 ? '' : ` of ${copiesText(first.copies)}`} took ${times}`
+  }
+
+  const most = Math.max(0, ...played.filter(({ keepsUp }) => keepsUp).map(({ copies }) => copies))
+  const next = Math.min(...played.map(({ copies }) => copies).filter((copies) => copies > most))
+  if (!Number.isFinite(next)) return `The storage keeps up with ${copiesText(most)}, the most that were tried`
+
+  const isOfClient = iterations.some(
+    ({ replayed, causes }) => replayed?.copies === next && causes.some(({ code }) => code === 'CPU_SATURATED'),
+  )
+  if (isOfClient) {
+    const known = most === 0 ? '' : `The storage keeps up with ${copiesText(most)}. `
+    return `${known}With ${formatCount(next)}, the client was too busy to tell`
+  }
+  if (most === 0) return `The storage doesn't keep up with ${copiesText(next)}`
+  return `The storage keeps up with ${copiesText(most)}, but not with ${formatCount(next)}`
+}
+
+function copiesText(count: number): string {
+  return `${formatCount(count)} ${count === 1 ? 'copy' : 'copies'}`
+}

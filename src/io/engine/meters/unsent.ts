@@ -102,8 +102,10 @@ export function dealOut(due: readonly Due[], entries: readonly WeightedOp[], unt
 }
 
 /** In a long backlog, one operation stands for each slice. */
-function unsentOfLog({ log, own }: LogPart, taken: number, speed: number, untilMs: number): Unsent[] {
+function unsentOfLog({ log, own, count: all }: LogPart, begun: number, speed: number, untilMs: number): Unsent[] {
   const positions = new Uint32Array(own)
+  const copies = all / positions.length
+  const taken = Math.ceil(begun / copies)
   const starts = new Float64Array(log.starts)
   const kinds = new Uint8Array(log.ops)
   const dueAt = (item: number): number => (starts[positions[item] ?? 0] ?? 0) / speed
@@ -119,7 +121,7 @@ function unsentOfLog({ log, own }: LogPart, taken: number, speed: number, untilM
     const count = Math.min(slice, end - first)
     // Always the same place in a slice would find only the gets of a log that alternates between gets and puts.
     const item = first + (mix32(first) % count)
-    found[kinds[positions[item] ?? 0] ?? 0]?.due.push([dueAt(item), count])
+    found[kinds[positions[item] ?? 0] ?? 0]?.due.push([dueAt(item), Math.round(count * copies)])
   }
   return found
 }

@@ -52,7 +52,7 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   /** Does slow preparations when the plan starts. The first stage is armed when they are done. */
   ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
   /** Throws if the work is impossible. Called by a validation stage. */
-  check?(work: Work, context: StageContext, runtime: PlanRuntime): void
+  check?(work: Work, context: StageContext, runtime: PlanRuntime): void | Promise<void>
   /**
    * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
    * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.

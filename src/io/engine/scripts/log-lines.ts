@@ -76,10 +76,16 @@ export async function sumOfLines(file: string, most: number, weightOf: (line: st
   return sum
 }
 
-/** Returns the first line of a file that isn't empty or a comment; undefined if there is none. */
-export async function firstRow(file: string): Promise<string | undefined> {
-  for await (const lines of linesOf(file)) if (lines.some(isRow)) return lines.find(isRow)
-  return undefined
+/** Returns the first lines of a file that aren't empty or comments. */
+export async function firstRows(file: string, count: number): Promise<string[]> {
+  const rows: string[] = []
+  try {
+    for await (const lines of linesOf(file)) if (rows.push(...lines.filter(isRow).slice(0, count)) >= count) break
+  } catch (error) {
+    // Whoever reads the whole file finds that error again.
+    if (rows.length === 0) throw error
+  }
+  return rows.slice(0, count)
 }
 
 async function* unpacked(file: string): AsyncIterable<Buffer> {

@@ -3,24 +3,38 @@
 import { IoError } from '../../../shared/io-errors.ts'
 import { kindOf, schemeOf } from '../../../shared/schemes.ts'
 import { asFolder, parseUri } from '../../../shared/uri.ts'
-import { isWriting } from '../../../work/operations.ts'
+import { isWriting, OPS } from '../../../work/operations.ts'
 import type { LoggedOps } from '../../../work/types.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { forEachInSlices, packNames } from '../listings/listing.ts'
-import { type ReplayRows, readReplayRows } from './log-rows.ts'
+import { readReplayRows } from './log-rows.ts'
+import type { ReplayRows } from './replay-rows.ts'
+
+const [PUT, DELETE] = [OPS.indexOf('put'), OPS.indexOf('delete')]
 
 /**
  * Reads an operation log for a replay: sorts its operations by time, maps their objects to the target, and packs them into shared memory.
- * Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects.
+ * Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects. `file`: where this host has the log.
  */
-export async function readReplayLog({ log, from, target }: LoggedOps): Promise<ReplayLog> {
-  const rows = await readReplayRows(log)
-  const { uris, warnings } = rows
-  const objects = [...uris.keys()]
+export async function readReplayLog({ log, from, target, putBytes }: LoggedOps, file = log): Promise<ReplayLog> {
+  const { rows, order } = await readInOrder(file, putBytes)
+  const objects = [...rows.uris.keys()]
   const { bases, names } = await (target === null ? placesOf(objects, log) : placesIn(target, objects, from, log))
-  const order = await sorted(rows.starts.subarray(0, rows.count))
-  const first = rows.starts[order[0] ?? 0] ?? 0
-  return { ...(await packed(rows, order, first)), names: await packNames(bases, names), warnings }
+  return { ...(await packed(rows, order)), names: await packNames(bases, names), warnings: rows.warnings }
+}
+
+/** Reads the rows of a log, with their positions in order of time. `putBytes`: for the puts that lack a size. Throws IoError BAD_LOG. */
+export async function readInOrder(log: string, putBytes?: number): Promise<{ rows: ReplayRows; order: Uint32Array }> {
+  const rows = await readReplayRows(log)
+  for (const [at, bytes] of rows.bytes.entries()) {
+    if (!Number.isNaN(bytes)) continue
+    if (putBytes === undefined) {
+      const advice = 'Give their size with --put-size, or in a plan with put_size'
+      throw new IoError('BAD_LOG', `${log} doesn't say how large its puts were. ${advice}`)
+    }
+    rows.bytes[at] = putBytes
+  }
+  return { rows, order: await sorted(rows.starts.subarray(0, rows.count)) }
 }
 
 /**
@@ -34,7 +48,7 @@ export async function ownLog(rows: ReplayRows, folders: readonly string[]): Prom
     names.push({ path: uri.slice(cut), base: folders.indexOf(uri.slice(0, cut)) })
   })
   const order = new Uint32Array(rows.count).map((_, at) => at)
-  return { ...(await packed(rows, order, 0)), names: await packNames(folders, names), warnings: [] }
+  return { ...(await packed(rows, order, { first: 0 })), names: await packNames(folders, names), warnings: [] }
 }
 
 const DIGIT_BITS = 16
@@ -68,13 +82,20 @@ async function sorted(starts: Float64Array): Promise<Uint32Array> {
   return order
 }
 
-/** In shared memory, with starts relative to `first`. */
-async function packed(
+interface Packing {
+  /** The time of the log at which the replay begins. Default: that of the first row. */
+  readonly first?: number
+  /** The size of each object before the log; -1 if there is none. Default: unknown. */
+  readonly before?: Float64Array
+}
+
+/** Returns the rows at these positions in shared memory. */
+export async function packed(
   rows: ReplayRows,
   order: Uint32Array,
-  first: number,
+  { first = rows.starts[order[0] ?? 0] ?? 0, before }: Packing = {},
 ): Promise<Omit<ReplayLog, 'names' | 'warnings'>> {
-  const { count } = rows
+  const count = order.length
   const words = (): SharedArrayBuffer => new SharedArrayBuffer(4 * count)
   const doubles = (): SharedArrayBuffer => new SharedArrayBuffer(8 * count)
   const log = {
@@ -82,6 +103,7 @@ async function packed(
     ops: new SharedArrayBuffer(count),
     nameOf: words(),
     bytes: doubles(),
+    sizes: doubles(),
     starts: doubles(),
     after: words(),
     shares: words(),
@@ -92,7 +114,12 @@ async function packed(
     new Uint32Array(log.after),
     new Uint32Array(log.shares),
   ]
-  const [bytes, starts] = [new Float64Array(log.bytes), new Float64Array(log.starts)]
+  const [bytes, sizes, starts] = [
+    new Float64Array(log.bytes),
+    new Float64Array(log.sizes),
+    new Float64Array(log.starts),
+  ]
+  const latest = before?.slice() ?? new Float64Array(rows.uris.size).fill(-1)
   const [all, writes] = [new Uint32Array(rows.uris.size), new Uint32Array(rows.uris.size)]
   await forEachInSlices(order, (from, to) => {
     const [op, name] = [rows.ops[from] ?? 0, rows.names[from] ?? 0]
@@ -100,6 +127,9 @@ async function packed(
     nameOf[to] = name
     bytes[to] = rows.bytes[from] ?? 0
     starts[to] = (rows.starts[from] ?? 0) - first
+    sizes[to] = latest[name] ?? -1
+    if (op === PUT || op === DELETE) latest[name] = op === PUT ? (bytes[to] ?? 0) : -1
+
     const isWrite = isWriting(op)
     after[to] = (isWrite ? all[name] : writes[name]) ?? 0
     all[name] = (all[name] ?? 0) + 1
@@ -119,7 +149,12 @@ interface Places {
 }
 
 /** Objects in another place: `target` stands for `from`, by default the folder that all have in common. */
-async function placesIn(target: string, uris: readonly string[], from: string | null, log: string): Promise<Places> {
+export async function placesIn(
+  target: string,
+  uris: readonly string[],
+  from: string | null,
+  log: string,
+): Promise<Places> {
   let prefix = from ?? uris[0] ?? ''
   if (from === null) {
     await forEachInSlices(uris, (uri) => {
@@ -133,7 +168,8 @@ async function placesIn(target: string, uris: readonly string[], from: string | 
     if (!uri.startsWith(start) || (uri === start && !uri.endsWith('/'))) {
       throw new IoError('BAD_LOG', `${log} has an object outside ${prefix}, which the target stands for: ${uri}`)
     }
-    names.push({ path: uri.slice(start.length), base: 0 })
+    // A name is data, and must not lead out of the target.
+    names.push({ path: uri.slice(start.length).replace(/(?<=^|\/)\.\.(?=\/|$)/g, '%2E%2E'), base: 0 })
   })
   return { bases: [asFolder(target)], names }
 }

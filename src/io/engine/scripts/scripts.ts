@@ -10,6 +10,8 @@ import type { LaneStage } from '../arming/lane-stage.ts'
 export interface Scripted {
   readonly work: ExecuteWork
   readonly log: ReplayLog
+  /** This agent's part of the log. Default: all of it, and `measure` gets its times. */
+  readonly part?: LogPart
   /** Files whose cached pages must be dropped first. */
   readonly cached: readonly string[]
   /** Least time since the start of the previous workload, ms. Default: 0. */
@@ -45,14 +47,13 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): LogP
   const part = {
     log,
     own: new SharedArrayBuffer(4 * own),
-    sizes: new SharedArrayBuffer(8 * log.names.count),
+    count: own,
     ended: new SharedArrayBuffer(8 * log.names.count),
     times: null,
   }
   const positions = new Uint32Array(part.own)
   let next = 0
   for (let at = 0; at < shares.length; at++) if ((shares[at] as number) % agents === agentIndex) positions[next++] = at
-  new Float64Array(part.sizes).fill(-1)
   return part
 }
 
@@ -86,7 +87,8 @@ export function workOfLog(
   return { ...work, ops, rate: { ...rate, opsPerSecond } }
 }
 
-function opOf(op: OpName, uris: readonly string[], log: ReplayLog): WorkloadOp {
+/** Returns the entry of a workload that stands for one kind of operation in a log. */
+export function opOf(op: OpName, uris: readonly string[], log: ReplayLog): WorkloadOp {
   const data = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
   const max = op === 'put' ? new Float64Array(log.bytes).reduce((most, bytes) => Math.max(most, bytes), 0) : 0
   const size = op === 'put' ? ({ kind: 'uniform', min: 0, max } as const) : null

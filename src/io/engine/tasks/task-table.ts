@@ -10,6 +10,7 @@ import { resolve } from '../../../work/inventory/resolve.ts'
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
 import { reclaimSpace } from '../../stores/late-space.ts'
 import { renewAccess } from '../../stores/remote.ts'
+import { checkKept, deleteObjects, makeFolders } from '../listings/by-names.ts'
 import { countPuts } from '../listings/count-puts.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../listings/foreign-names.ts'
 import { makeLaneFolders } from '../listings/lane-folders.ts'
@@ -40,6 +41,9 @@ export const TASKS = {
   readBack,
   readBackListed,
   countPuts,
+  makeFolders,
+  checkKept,
+  deleteObjects,
   readFiles,
   reclaimSpace,
   syncFileSystems,

@@ -11,7 +11,7 @@ import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { isUnderWay, withSoFar } from '../../../work/results/editions.ts'
 import type { ExecuteWork, StageContext } from '../../../work/types.ts'
 import type { Attendance } from '../../engine/plan/attendance.ts'
-import { ReplayRows } from '../../engine/scripts/log-rows.ts'
+import { ReplayRows } from '../../engine/scripts/replay-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import type { Scripted } from '../../engine/scripts/scripts.ts'
 

@@ -9,7 +9,7 @@ import type { Operation } from '../../stores/operation.ts'
 import { native } from '../../system/native.ts'
 import { WHEN_DUE } from '../../system/queue-layout.ts'
 import { Schedule } from '../../system/schedule.ts'
-import type { ReplayScript } from '../replay/lane.ts'
+import type { LogScript } from '../replay/lane.ts'
 
 /** By the lane's clock, ms, like all times here. */
 interface Window {
@@ -29,14 +29,14 @@ export class LanePace {
   readonly #window: Window
   /** A replay has the times of its log instead. */
   readonly #schedule: Schedule | null
-  readonly #replay: ReplayScript | null
+  readonly #replay: LogScript | null
   readonly #waits: LaneWaits
   /** Null until this class has given a time. It never does if the C module runs the load, which then counts the waits. */
   #lastDue: number | null = null
   /** What the current operation has taken of a rate in bytes. */
   #takenBytes = 0
 
-  constructor(lane: LaneContext, work: ExecuteWork, window: Window, replay: ReplayScript | null) {
+  constructor(lane: LaneContext, work: ExecuteWork, window: Window, replay: LogScript | null) {
     const { job, assignment, entries } = lane
     this.#lane = lane
     this.#window = window

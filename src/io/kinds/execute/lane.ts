@@ -31,7 +31,8 @@ import { Picker } from '../../lanes/load/picker.ts'
 import { FileStore } from '../../stores/file.ts'
 import { Operation, type Purpose } from '../../stores/operation.ts'
 import { Accelerators } from '../accelerators/pace.ts'
-import { ReplayScript } from '../replay/lane.ts'
+import { CapturedScript } from '../replay/captured/lane.ts'
+import { type LogScript, ReplayScript } from '../replay/lane.ts'
 import { ErrorLimits } from './error-limits.ts'
 import { LanePace } from './lane-pace.ts'
 import { LastLook } from './last-look.ts'
@@ -62,7 +63,7 @@ export class ExecuteLane implements Script {
   /** The ops that the lane can still choose. An op leaves the list when its objects run out. */
   readonly #actions: LaneAction[]
   /** The log or script that gives the operations. Null if they are chosen by weight. */
-  readonly #replay: ReplayScript | null
+  readonly #replay: LogScript | null
   /** The simulated accelerators that consume what the lane reads. Null if the workload has none. */
   readonly #accelerators: Accelerators | null
   /** The due times of the operations. Null without a fixed rate. */
@@ -107,7 +108,8 @@ export class ExecuteLane implements Script {
     const { logPart, accelerators } = lane.job
     const { pace } = work
     this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
-    this.#replay = logPart === null ? null : new ReplayScript(lane, logPart, work)
+    const Script = logPart?.log.calls === undefined ? ReplayScript : CapturedScript
+    this.#replay = logPart === null ? null : new Script(lane, logPart, work)
     this.#pace = lane.assignment.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
     this.takesOne = this.#isStepped || keepsOrder(lane) || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)

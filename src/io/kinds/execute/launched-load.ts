@@ -193,7 +193,7 @@ function shareDone(seconds: number, work: ExecuteWork, launched: Launched, epoch
 
   if (job.logPart !== null || isEpoch === true) {
     const { ops, errors } = totalsOf(boards)
-    const length = job.logPart === null ? epochLength : job.logPart.own.byteLength / Uint32Array.BYTES_PER_ELEMENT
+    const length = job.logPart === null ? epochLength : job.logPart.count
     return length === 0 ? 1 : Math.min(1, Math.max(byTime, (ops + errors) / length))
   }
   if (durationMs === null && opsMax === null) return null

@@ -17,7 +17,7 @@ export function quotaOf(
   { context, logPart, epochLength }: Pick<LaunchedJob, 'context' | 'logPart' | 'epochLength'>,
 ): Pick<StageResult, 'quota'> {
   if (context.mayFallBehind !== true) return {}
-  if (logPart !== null) return { quota: { share: logPart.own.byteLength / Uint32Array.BYTES_PER_ELEMENT } }
+  if (logPart !== null) return { quota: { share: logPart.count } }
 
   const groups = laneGroups(work, context).map((group) => quotaOfGroup(group, work))
   const quota: Quota = {

@@ -166,7 +166,7 @@ async function openLog(
 
 async function openScript(script: Scripted, stage: LaneStage): Promise<FromScript> {
   const { work, log } = script
-  const { part, times } = timedPartOf(log)
+  const { part, times } = script.part === undefined ? timedPartOf(log) : { part: script.part, times: () => null }
   stage.warnings.push(...log.warnings)
 
   await connect(work, stage)

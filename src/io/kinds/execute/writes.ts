@@ -26,6 +26,7 @@ type Load = Pick<Job, 'context' | 'sources' | 'listings' | 'logPart'>
 /** Returns what a workload's puts, mkdirs and writes into sparse files add, or those of its log. */
 export async function writesOf(work: ExecuteWork, load: Load): Promise<Writes> {
   const { logPart, context, sources } = load
+  if (logPart?.copies !== undefined) return { growths: logPart.copies.growths }
   if (logPart !== null) {
     const growths = growthOfLog(logPart, context, work.concurrency, false)
     const watched = { what: 'The check of free space', uris: growths.map(({ uri }) => uri), ms: work.silenceMs }

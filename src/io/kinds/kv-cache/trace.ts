@@ -5,7 +5,7 @@ import { IoError } from '../../../shared/io-errors.ts'
 import { REPLAYED_OPS_MAX } from '../../../work/limits.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { isRow, Table, wordOf } from '../../engine/scripts/delimited.ts'
-import { eachLine, firstRow, sumOfLines } from '../../engine/scripts/log-lines.ts'
+import { eachLine, firstRows, sumOfLines } from '../../engine/scripts/log-lines.ts'
 import { unreadableLogError } from '../../engine/scripts/log-rows.ts'
 
 export interface KvRequest {
@@ -103,8 +103,8 @@ function tableOf(line: string): Table<Column> | null {
 /** Tells by its first line whether a file is a KV cache trace. False if the file can't be read. */
 export async function isKvTrace(file: string): Promise<boolean> {
   // The reader of operation logs reports errors.
-  const first = (await firstRow(file).catch(() => ''))?.trim() ?? ''
-  return first.startsWith('{') || tableOf(first) !== null
+  const [first = ''] = await firstRows(file, 1).catch(() => [])
+  return /^\s*\{.*"(hash_ids|input_length)"/.test(first) || tableOf(first.trim()) !== null
 }
 
 /** A request without blocks takes memory too. */

@@ -13,15 +13,29 @@ import { isUnanswered, type LaneAction, type LaneContext } from '../../lanes/lan
 import { ListedNames } from '../../lanes/load/parts.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
+import { CopiedNames, Rounds } from './rounds.ts'
 
-/**
- * Gives one lane the next operations of a log, and holds each back until the earlier ones on its object have ended. Their positions in the
- * log are in `Operation.item`.
- */
-export class ReplayScript {
+/** Copies of one operation are spread over the time until the log's next one, but over no more than this, ms. */
+const SPREAD_MS_MAX = 1000
+
+/** Gives one lane its operations from a log. Their positions in the log are in `Operation.item`. */
+export interface LogScript {
+  /** One for each kind of operation, as in OPS. */
+  readonly actions: readonly LaneAction[]
+  /** Whether the stage has chosen these operations itself, on objects that the plan has put. */
+  readonly isScripted: boolean
+  /** Takes the next operation; undefined if none is left. */
+  take(op: Operation): LaneAction | undefined
+  /** When the operation should start, by the lane's clock, ms. */
+  next(op: Operation): number
+  /** Call it after the operation's last attempt. */
+  noteEnd(op: Operation): void
+}
+
+/** Takes the operations of a log in order of time, and holds each back until the earlier ones on its object have ended. */
+export class ReplayScript implements LogScript {
   /** Requests may be written ahead: once the earlier operations on its object have ended, nothing delays an operation. */
   readonly isAhead = true
-  /** One for each kind of operation, as in OPS. */
   readonly actions: readonly LaneAction[]
   readonly #work: ExecuteWork
   readonly #data: DataSpec
@@ -31,16 +45,20 @@ export class ReplayScript {
   readonly #ended: Int32Array
   readonly #speed: number
   readonly #names: ListedNames
+  /** The names with the folders of their copies. Null if the log has none. */
+  readonly #copied: CopiedNames | null
+  readonly #rounds: Rounds
+  readonly #shares: Uint32Array
+  readonly #unsure: Uint8Array | null
   readonly #stores: readonly Store[]
   readonly #ops: Uint8Array
   readonly #nameOf: Uint32Array
   readonly #bytes: Float64Array
   readonly #starts: Float64Array
-  /** Of each object that this replay has put; -1 if unknown. Lanes on all threads share them. */
   readonly #sizes: Float64Array
   readonly #times: Float64Array | null
 
-  constructor(lane: LaneContext, { log, own, sizes, ended, times }: LogPart, work: ExecuteWork) {
+  constructor(lane: LaneContext, { log, own, copies, ended, times }: LogPart, work: ExecuteWork) {
     const { loggedOps, ops } = work
     this.#times = times === null ? null : new Float64Array(times)
     this.#lane = lane
@@ -49,12 +67,16 @@ export class ReplayScript {
     this.#ended = new Int32Array(ended)
     this.#speed = loggedOps?.speed ?? 1
     this.#names = new ListedNames(log.names)
+    this.#copied = copies === undefined ? null : new CopiedNames(log.names)
+    this.#rounds = new Rounds(copies ?? { count: 1, agentIndex: 0, agents: 1 }, log.names.count)
+    this.#shares = new Uint32Array(log.shares)
+    this.#unsure = copies === undefined ? null : new Uint8Array(copies.unsure)
     this.#stores = log.names.bases.map((base) => lane.openStore(base))
     this.#ops = new Uint8Array(log.ops)
     this.#nameOf = new Uint32Array(log.nameOf)
     this.#bytes = new Float64Array(log.bytes)
     this.#starts = new Float64Array(log.starts)
-    this.#sizes = new Float64Array(sizes)
+    this.#sizes = new Float64Array(log.sizes)
     this.#work = work
     this.#data = ops[0]?.data ?? { fill: 'random', dedupFactor: 1, compressFactor: 1 }
     this.actions = OPS.map((name, row) => {
@@ -64,34 +86,48 @@ export class ReplayScript {
     })
   }
 
-  /** Takes the next operation; undefined if none is left. */
   take(op: Operation): LaneAction | undefined {
-    const next = Atomics.add(this.#lane.cursors, 0, 1)
-    if (next >= this.#own.length) return undefined
-    op.item = this.#own[next] ?? 0
+    const rounds = this.#rounds.count
+    do {
+      const next = Atomics.add(this.#lane.cursors, 0, 1)
+      if (next >= this.#own.length * rounds) return undefined
+      op.item = this.#own[Math.floor(next / rounds)] ?? 0
+      op.round = next % rounds
+    } while (this.#copyOf(op) < 0)
     return this.actions[this.#ops[op.item] ?? 0]
   }
 
+  #copyOf({ item, round }: Operation): number {
+    return this.#rounds.copyOf(this.#shares[item] ?? 0, round)
+  }
+
+  #placeOf({ item, round }: Operation): number {
+    return this.#rounds.placeOf(this.#nameOf[item] ?? 0, round)
+  }
+
   /** Whether the operations have ended that must come before this one. */
-  tryEnter({ item }: Operation): boolean {
-    const counter = 2 * (this.#nameOf[item] ?? 0) + (isWriting(this.#ops[item] ?? 0) ? 0 : 1)
-    return Atomics.load(this.#ended, counter) >= (this.#after[item] ?? 0)
+  tryEnter(op: Operation): boolean {
+    const counter = 2 * this.#placeOf(op) + (isWriting(this.#ops[op.item] ?? 0) ? 0 : 1)
+    return Atomics.load(this.#ended, counter) >= (this.#after[op.item] ?? 0)
   }
 
   /** Counts an operation as ended, so that later ones on its object may begin. */
-  leave({ item }: Operation): void {
-    const all = 2 * (this.#nameOf[item] ?? 0)
+  leave(op: Operation): void {
+    const all = 2 * this.#placeOf(op)
     Atomics.add(this.#ended, all, 1)
-    if (isWriting(this.#ops[item] ?? 0)) Atomics.add(this.#ended, all + 1, 1)
+    if (isWriting(this.#ops[op.item] ?? 0)) Atomics.add(this.#ended, all + 1, 1)
   }
 
-  /** Whether the stage has chosen these operations itself, on objects that the plan has put. */
   get isScripted(): boolean {
     return this.#times !== null
   }
 
-  /** Keeps the times of a success, and how long an operation without an answer has waited. */
-  noteEnd({ item, step, begunAt, endedAt, error }: Operation): void {
+  /** Keeps the times of a success, how long an operation without an answer has waited, and which changes have failed. */
+  noteEnd(op: Operation): void {
+    const { item, step, begunAt, endedAt, error } = op
+    if (error !== undefined && this.#unsure !== null && isWriting(this.#ops[item] ?? 0))
+      this.#unsure[this.#placeOf(op)] = 1
+
     if (this.#times === null || (error !== undefined && !isUnanswered(error))) return
     const { startAt } = this.#lane.timing
     // The latency of a put leaves out the time for making its contents, in which the storage keeps working.
@@ -99,9 +135,11 @@ export class ReplayScript {
     this.#times.set([begunAt - startAt, Math.max(0, end - startAt), Number(error === undefined)], NOTED_LENGTH * item)
   }
 
-  /** When the operation should start, by the lane's clock, ms. */
-  next({ item }: Operation): number {
-    return this.#lane.timing.startAt + (this.#starts[item] ?? 0) / this.#speed
+  next(op: Operation): number {
+    const start = this.#starts[op.item] ?? 0
+    // Independent copies wouldn't send their requests at the same moment.
+    const gap = Math.min(SPREAD_MS_MAX, (this.#starts[op.item + 1] ?? start) - start)
+    return this.#lane.timing.startAt + (start + (gap * this.#copyOf(op)) / this.#rounds.copies) / this.#speed
   }
 
   #fillIn(op: Operation, action: LaneAction): boolean {
@@ -110,13 +148,14 @@ export class ReplayScript {
     const bytes = this.#bytes[op.item] ?? 0
     const store = this.#stores[this.#names.baseOf(object)]
     if (store === undefined) throw new RangeError(`Object ${object} of the log has no store`)
-    op.ref.pointToListed(this.#names, 0, object)
+    if (this.#copied === null) op.ref.pointToListed(this.#names, 0, object)
+    else this.#copied.point(op.ref, this.#copyOf(op), object)
     op.ref.size = -1
     op.store = store
     op.action = action
     op.step = action.name
     op.data = this.#data
-    op.size = this.#sizes[object] ?? -1
+    op.size = this.#sizes[op.item] ?? -1
     op.range = 0
     op.verifies = false
     op.partBytes = null
@@ -126,6 +165,8 @@ export class ReplayScript {
       op.verifies = this.#work.verify
       op.forms = [this.#data]
       op.variant = job.variant ?? UNKNOWN_VARIANT
+    } else if (action.name === 'get' && op.size >= 0 && bytes >= op.size) {
+      op.ref.size = op.size
     } else if (action.name === 'get') {
       op.range = bytes
       // The log says how many bytes were read, but not from where.
@@ -133,8 +174,7 @@ export class ReplayScript {
     } else if (action.name === 'put') {
       op.size = bytes
       op.variant = job.variant ?? anyVariant()
-      this.#sizes[object] = bytes
-    } else if (action.name === 'delete') this.#sizes[object] = -1
+    }
     return true
   }
 }

@@ -17,7 +17,7 @@ export const replayWithTraces = stageKind({
   keys: {
     ...replayKeys,
     log: replayKeys.log.describe(
-      "Path of an operation log (Paceline, sai3-bench, warp), a result folder with all agents' logs, or a KV cache trace. It must be the same on every host.",
+      "Path of an operation log (Paceline, sai3-bench, warp), a server's access log, a result folder with all agents' logs, or a KV cache trace. It must be the same on every host.",
     ),
     cache_blocks: count(0, cacheBlocksMax)
       .optional()

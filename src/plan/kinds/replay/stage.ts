@@ -3,11 +3,11 @@
 import { plural } from '../../../shared/format.ts'
 import type { ExecuteWork, LoggedOps } from '../../../work/types.ts'
 import { valueAt } from '../../language/plain-values.ts'
-import { target as place, speed, text } from '../../language/schema-values.ts'
+import { target as place, size, speed, text } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
 import { pathAround } from '../direct.ts'
 import { expectOf, lanes, threads, workloadOps } from '../keys.ts'
-import { type Effects, type Scene, type StageWorks, stageKind } from '../kind.ts'
+import { type Effects, type Reading, type Scene, type StageWorks, stageKind } from '../kind.ts'
 import { isStored, lanesOf, workloadOf } from '../work.ts'
 
 export const replay = stageKind({
@@ -25,6 +25,9 @@ export const replay = stageKind({
     from: text()
       .optional()
       .describe('The prefix in the log that target replaces. Default: the common folder of all logged objects.'),
+    put_size: size()
+      .optional()
+      .describe("The size of each put, for a log that doesn't have it, such as that of nginx."),
     concurrency: lanes,
     threads,
     ...expectOf(workloadOps),
@@ -34,23 +37,29 @@ export const replay = stageKind({
   ends: 'with the log, however long that takes',
   // The plan doesn't own the objects that a log names.
   keepsWrites: () => true,
-  read(written, { source, keys }) {
-    const { log, target = null, from = null } = written
-    if (!log.startsWith('/')) source.problem([...keys, 'log'], `must be a full path, such as /data/${log}`)
+  read(written, at) {
+    const { source, keys } = at
+    const { log, target = null, from = null, put_size: putBytes } = written
+    checkLogPath(log, at)
     if (from !== null && target === null) source.problem([...keys, 'from'], 'needs a target')
     const isPath = target !== null && String(valueAt(source.value, [...keys, 'target'])).startsWith('/')
     const work = (on: Scene): ExecuteWork => ({
       ...workloadOf(on, [], lanesOf(on, written.concurrency), written.threads),
       type: 'hybrid',
-      loggedOps: { log, speed: written.speed, target, from, ...(isPath && unitOf(target, on)) },
+      loggedOps: {
+        log,
+        speed: written.speed,
+        target,
+        from,
+        ...(putBytes !== undefined && { putBytes }),
+        ...(isPath && unitOf(target, on)),
+      },
     })
     return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }
   },
   describe({ loggedOps, concurrency }) {
-    const { log, speed, target } = loggedOps ?? {}
-    const pace =
-      speed === null ? 'as fast as possible' : speed === 1 ? 'at its own speed' : `at ${speed} times its speed`
-    return `repeats ${log} ${pace}${target === null ? '' : ` on ${target}`}, ${plural(concurrency, 'lane')} per agent`
+    const { log, speed = 1, target } = loggedOps ?? {}
+    return `repeats ${log} ${paceText(speed)}${target === null ? '' : ` on ${target}`}, ${plural(concurrency, 'lane')} per agent`
   },
   needs: ({ loggedOps }) => ({
     folders: loggedOps?.target == null ? [] : [asFolder(loggedOps.target)],
@@ -58,6 +67,17 @@ export const replay = stageKind({
   }),
   effects: effectsOf,
 })
+
+/** Reports a log whose path isn't a full one, because agents have their own working folders. */
+export function checkLogPath(log: string, { source, keys }: Reading): void {
+  if (!log.startsWith('/')) source.problem([...keys, 'log'], `must be a full path, such as /data/${log}`)
+}
+
+/** Describes the speed of a replay, as in "repeats the log at its own speed". */
+export function paceText(speed: number | null): string {
+  if (speed === null) return 'as fast as possible'
+  return speed === 1 ? 'at its own speed' : `at ${speed} times its speed`
+}
 
 function unitOf(target: string, { plan }: Scene): Pick<LoggedOps, 'directUnit'> {
   const around = pathAround(target, plan)

@@ -111,7 +111,7 @@ function lacksUnit(part: string, load: Load): boolean {
 
 /** Steps have these settings, so people know names such as "read-8". */
 function isPlainAxis(part: string): boolean {
-  return /^(size|block_size|concurrency|jobs|depth|io_rate|agents|threads|accelerators|env\..*)$/.test(part)
+  return /^(size|block_size|concurrency|jobs|depth|io_rate|agents|threads|accelerators|copies|env\..*)$/.test(part)
 }
 
 function titleOf(phase: string, varying: readonly string[], { inFlight: load, suffix, entry }: MeasuredStep): string {

@@ -62,7 +62,7 @@ esac`
   writeFileSync(path.join(folder, 'kubectl'), script, { mode: 0o755 })
   vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
   onTestFinished(() => void vi.unstubAllEnvs())
-  const pods = { agents: 3, image: null, user: null, template: {}, volume: null, inputs: [] }
+  const pods = { agents: 3, image: null, user: null, template: {}, volume: null }
   const options = { runId: 'run', pods, context: null, namespace: null }
   const noted = (what: string): string => readFileSync(path.join(folder, `kubectl.${what}`), 'utf8')
 
@@ -91,7 +91,7 @@ esac`
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => void [vi.unstubAllEnvs(), write.mockRestore()])
 
-  const pods = { agents: 1, image: null, user: null, template: {}, volume: null, inputs: [] }
+  const pods = { agents: 1, image: null, user: null, template: {}, volume: null }
   await new KubernetesLauncher({ runId: 'run', pods, context: null, namespace: null }).acquire()
   expect(write.mock.calls.map(([text]) => text).join('')).toMatch(/may change your figures: near\n/)
 })

@@ -7,7 +7,7 @@ import { parsePodTemplate, readPodTemplate } from '../../../../src/cli/launch/ku
 import { type Pod, type PodOptions, podList, podNamed, readPods } from '../../../../src/cli/launch/kubernetes/pods.ts'
 
 function podOf(text: string, flags: Partial<PodOptions> = {}) {
-  const options = { agents: 1, image: null, user: null, volume: null, inputs: [], template: parsePodTemplate(text) }
+  const options = { agents: 1, image: null, user: null, volume: null, template: parsePodTemplate(text) }
   return JSON.parse(JSON.stringify(podList('run', { ...options, ...flags }))).items[0]
 }
 
@@ -73,7 +73,7 @@ describe('a pod template', () => {
 
 it('a pod that may be replaced has a claim that outlives it', () => {
   const volume = { storageClass: 'fast', size: '1Gi', path: '/data' }
-  const options = { agents: 1, image: null, user: null, volume, inputs: [], template: {}, isReplaced: true }
+  const options = { agents: 1, image: null, user: null, volume, template: {}, isReplaced: true }
   const pod = JSON.parse(JSON.stringify(podNamed('paceline-run-1', 'run', options)))
   const claim = { kind: 'PersistentVolumeClaim', metadata: { name: 'paceline-run-1-storage' } }
   expect(podList('run', options)).toMatchObject({ items: [{ ...claim, spec: { storageClassName: 'fast' } }, pod] })

@@ -20,7 +20,7 @@ const GET = 'GET,/a,2026-01-01T00:00:00Z,'
 it('a log may have exactly as many rows as its limit, beside its header and comments', async () => {
   const log = fileWith(HEAD, GET, `${GET}timeout`, '', '# a comment', GET)
 
-  expect(await readReplayRows(log, 3)).toMatchObject({ count: 2, skipped: { failed: 1 } })
+  expect(await readReplayRows(log, 3)).toMatchObject({ count: 2, leftover: { skipped: { failed: 1 } } })
   await expect(readReplayRows(log, 2)).rejects.toThrow('a log can have at most 2 rows')
 })
 

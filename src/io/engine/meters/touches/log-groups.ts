@@ -14,7 +14,7 @@ const USED = { nothing: 0, name: 1, data: 2 } as const
  * before.
  */
 export function groupsOfLog(
-  { log, own }: LogPart,
+  { log, own, count: all }: LogPart,
   work: ExecuteWork,
   { sequence, agentIndex }: StageContext,
 ): FileGroup[] {
@@ -57,6 +57,8 @@ export function groupsOfLog(
       [`rows ${sequence} ${agentIndex}`]: op,
       ...(hasOwnFiles && { [division]: String(agentIndex) }),
     }
-    return [{ ...list, pieces, position, order: 'sequential', share: 1, files: Math.max(1, firsts), items: firsts }]
+    // Each copy of the log has files of its own.
+    const items = Math.round((firsts * all) / rows.length)
+    return [{ ...list, pieces, position, order: 'sequential', share: 1, files: Math.max(1, items), items }]
   })
 }
