@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits } from '../barrier/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import type { KeptPlan } from './control/feed.ts'
-import { isDecided } from './control/follow.ts'
+import { isDecided } from './control/plan-ends.ts'
 import type { Observers } from './observer.ts'
 
 const LOOK_MS = 50

@@ -4,7 +4,7 @@ import { existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync 
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { planIdOn, stateOf } from '../../src/cli/launch/remote/remote-peer.ts'
+import { planIdOn, stateOf } from '../../src/cli/launch/remote/peer-folder.ts'
 import type { RunSummary } from '../../src/results/mod.ts'
 import { FakeHost } from '../cli/launch/fake-launcher.ts'
 import { buildExecutable } from '../e2e/executable.ts'

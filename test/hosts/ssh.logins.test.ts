@@ -241,8 +241,10 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     await hasStarted(run)
     const [h1, h2] = [set.net.host(0), set.net.host(1)]
     set.net.isolate(h1)
-    const size = path.join(set.homeOf(h2), '.server', 'bin', 'wc')
-    rmSync(size)
+    // A file of /sys has fewer bytes than its size says, so its copy breaks off.
+    const folder = set.runsOn(h2).find((name) => run.text().includes(`(run ${name.split('@')[0]})`)) ?? ''
+    const shrunk = path.join(set.homeOf(h2), '.cache/paceline/runs', folder, 'log.9.jsonl')
+    symlinkSync('/sys/class/net/lo/mtu', shrunk)
     await vi.waitFor(() => expect(run.text()).toContain('waiting for h1;'), { timeout: 60_000 })
     expect(run.text()).toMatch(COMPLETED)
     run.child.kill('SIGINT')
@@ -253,7 +255,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     expectLogs(text, ['h3'])
 
     set.net.heal()
-    symlinkSync('/bin/wc', size)
+    rmSync(shrunk)
     const fetched = await set.start([executable], attachIn(text)).ended
     expect(fetched.code, fetched.text).toBe(0)
     expect(summaryOf(fetched.text)).toMatchObject({ status: 'completed' })

@@ -5,8 +5,8 @@ import type { Mesh } from '../../mesh/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { Scope } from '../../shared/system/scope.ts'
 import { type AskedMesh, askPeers, type PeerRow } from './ask-peers.ts'
-import { isDecided } from './follow.ts'
-import { AgentStopper, hasStoppedAlone, type StopAnswer, stopPatienceMs } from './stop-agents.ts'
+import { hasStoppedAlone, isDecided } from './plan-ends.ts'
+import { AgentStopper, type StopAnswer, stopPatienceMs } from './stop-agents.ts'
 
 type StillWorking = Pick<Unreported, 'name' | 'forMs' | 'wasExcluded'>
 

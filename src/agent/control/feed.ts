@@ -23,9 +23,9 @@ import {
   SEVERAL_MAX,
   severalOf,
 } from './client-protocol.ts'
-import { isDecided } from './follow.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
 import { observationOf } from './observations.ts'
+import { isDecided } from './plan-ends.ts'
 
 type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
 type ObservedDocument = Extract<NodeDocument, { type: 'observed' }>

@@ -15,7 +15,8 @@ import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
 import { FollowedPeers } from './followed-peers.ts'
-import { AgentStopper, hasStoppedAlone, stopPatienceMs } from './stop-agents.ts'
+import { hasStoppedAlone, isDecided } from './plan-ends.ts'
+import { AgentStopper, stopPatienceMs } from './stop-agents.ts'
 
 export interface FollowOptions {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
@@ -554,14 +555,6 @@ async function firstWord(
     return 'more'
   }
   return isRunning ? 'running' : 'nothing'
-}
-
-/**
- * Tells whether a plan was completed or aborted by a decision of the quorum, and not by one agent alone (`unilateral`). Then no agent can
- * know of another end.
- */
-export function isDecided({ status, unilateral }: { readonly status: string; readonly unilateral: boolean }): boolean {
-  return (status === 'completed' || status === 'aborted') && !unilateral
 }
 
 /** Waits until an agent is connected, and returns true. Returns false if there is none after `timeoutMs`, or at `stop`. */

@@ -10,7 +10,7 @@ import {
 } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { NodeDocument } from './client-protocol.ts'
-import { hasStoppedAlone } from './stop-agents.ts'
+import { hasStoppedAlone } from './plan-ends.ts'
 
 class FollowedPeer {
   /** True if the peer has told all that it knows: it has ended, was excluded, or goes on alone. */

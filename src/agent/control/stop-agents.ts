@@ -10,11 +10,6 @@ import type { ClientRequest, NodeDocument } from './client-protocol.ts'
 /** Null: the agent has died, or hasn't answered in time. */
 export type StopAnswer = Extract<NodeDocument, { type: 'finished' | 'no_plan' | 'withdrawn' }> | null
 
-/** Tells whether an agent has aborted the plan by itself, without a decision of the group. */
-export function hasStoppedAlone(end: { readonly status: string; readonly unilateral: boolean }): boolean {
-  return end.status === 'aborted' && end.unilateral
-}
-
 /** An agent answers after its plan has ended, so a command waits this much longer than the agent may need. */
 const ANSWER_MS = 2000
 /** The pause before an agent that couldn't be reached is tried again. */

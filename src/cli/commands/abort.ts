@@ -4,7 +4,7 @@
  */
 
 import { type AbortOutcome, askMembers, unconfirmedOf } from '../../agent/control/abort-members.ts'
-import { isDecided } from '../../agent/control/follow.ts'
+import { isDecided } from '../../agent/control/plan-ends.ts'
 import { STOPPED_ALONE, someOf } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { describeUnconfirmed } from '../../report/mod.ts'
@@ -13,7 +13,7 @@ import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
-import type { PeerFolder } from '../launch/remote/remote-peer.ts'
+import type { PeerFolder } from '../launch/remote/peer-folder.ts'
 import { loadOpenRuns, loadRun } from '../launch/remote/run-state.ts'
 import { BUSY_PEER_MS, joinAsClient } from '../session/mesh-options.ts'
 import { printJson } from '../terminal/json.ts'

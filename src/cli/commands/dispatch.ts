@@ -55,6 +55,7 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
 async function parseAndRun(argv: readonly string[]): Promise<number> {
   if (argv[0] === 'node' && argv.at(-1) === AWAIT_START)
     return await (await import('./local-agent.ts')).runLocalAgent(argv.slice(0, -1))
+  if (argv[0] === 'on-host') return await (await import('../launch/remote/helper/serve.ts')).runHelper()
   if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
   const words = WITH_PLAN.includes(argv[0] ?? '') ? await (await import('./fio-options.ts')).withFioOptions(argv) : argv
 

@@ -19,7 +19,7 @@ import { findRun } from './remote/find-run.ts'
 import { planHosts } from './remote/host-list.ts'
 import { abortCommand, attachCommand, type Launcher } from './remote/launcher.ts'
 import { ownFilesOf, placeIn } from './remote/leave-hosts.ts'
-import { fetchFiles, type PeerFolder, removeFolder } from './remote/remote-peer.ts'
+import { fetchFiles, type PeerFolder, removeFolder } from './remote/peer-folder.ts'
 import { loadRun } from './remote/run-state.ts'
 
 export interface FormerPeers {

@@ -1,13 +1,10 @@
 /** Folders on the storage that only one run uses, such as that of a profile. */
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../shared/errors.ts'
 import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
+import { removeApart } from '../../shared/system/remove-apart.ts'
 import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 import { whileAnswering } from './mounts.ts'
@@ -17,8 +14,6 @@ import { quitFromNow } from './stop.ts'
 const QUIET_MS = 3000
 /** As long as a long call of a stage may take, ms. */
 const REMOVAL_MS_MAX = 30 * 60_000
-const TRIES = 5
-const RETRY_MS = 100
 
 /** Returns the name of the folder on the storage that only this run uses. */
 export function ownFolderName(runId: string): string {
@@ -68,34 +63,4 @@ export async function removeHere(folders: readonly string[], isHurried: boolean)
 /** Returns the shell command with which the user can delete these folders. */
 export function removalCommand(folders: readonly string[]): string {
   return `rm -rf ${folders.map(shellWord).join(' ')}`
-}
-
-/** In another process, because not even SIGKILL ends one that writes to a frozen file system. */
-async function removeApart(folder: string): Promise<void> {
-  let said: string | null
-  try {
-    said = await runRemover(folder)
-  } catch {
-    // The runtime's permissions may forbid other programs.
-    return await rm(folder, { recursive: true, force: true, maxRetries: TRIES })
-  }
-
-  for (let tries = 1; said !== null && tries < TRIES; tries++) {
-    await sleep(tries * RETRY_MS)
-    said = await runRemover(folder)
-  }
-  if (said !== null) throw new Error(said)
-}
-
-/** Null if it has worked; otherwise its first complaint. Throws if it can't be started. */
-async function runRemover(folder: string): Promise<string | null> {
-  // It needs no terminal, and goes on after Ctrl-C.
-  const child = spawn('rm', ['-rf', '--', folder], { stdio: ['ignore', 'ignore', 'pipe'], detached: true })
-  let said = ''
-  child.stderr.on('data', (chunk: Buffer) => {
-    if (!said.includes('\n')) said += chunk.toString('utf8')
-  })
-
-  const [code] = await once(child, 'close')
-  return code === 0 ? null : said.split('\n')[0] || 'rm has failed'
 }

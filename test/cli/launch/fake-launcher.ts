@@ -1,14 +1,19 @@
-/** A launcher whose hosts are folders of this machine. It runs the real scripts, and deletes what it releases, as with pods. */
+/** A launcher whose hosts are folders of this machine. It runs the real scripts and the real helper, and deletes what it releases, as with pods. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync, rmSync } from 'node:fs'
+import { EventEmitter } from 'node:events'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { Host } from '../../../src/cli/launch/remote/host.ts'
+import { PassThrough, Transform } from 'node:stream'
+import { START_HELPER } from '../../../src/cli/launch/remote/helper/connection.ts'
+import { serveRequests } from '../../../src/cli/launch/remote/helper/serve.ts'
+import { Host, type Script } from '../../../src/cli/launch/remote/host.ts'
 import type { HostFlags, Launcher } from '../../../src/cli/launch/remote/launcher.ts'
+import { ownVersion } from '../../../src/shared/system/version.ts'
 
 export const TARGETS = ['agent-1', 'agent-2']
 
-/** `lost`: one script runs, but most of its answer is lost. `silent`: nothing answers from that step on. */
+/** `lost`: one script or request runs, but most of its answer is lost. `silent`: nothing answers from that step on. */
 export interface Fault {
   readonly kind: 'lost' | 'silent'
   /** Counts from 1 what the launcher and its second host are asked. */
@@ -91,7 +96,7 @@ export class FakeLauncher implements Launcher {
 const SHELLS = { whole: 'umask 022; exec "$@"', lost: '"$@" | head -c 12; exit 255', silent: 'exit 255' }
 
 export class FakeHost extends Host {
-  readonly #children: ChildProcess[] = []
+  readonly #children: Script[] = []
   readonly #env: NodeJS.ProcessEnv
   readonly #fault: () => Fault['kind'] | null
 
@@ -99,6 +104,15 @@ export class FakeHost extends Host {
     super(target, ['127.0.0.1'])
     this.#env = { PATH: process.env.PATH, XDG_CACHE_HOME: home, ...env }
     this.#fault = fault
+  }
+
+  /** A process for each helper would make the suites slow. helper.test.ts starts real ones. */
+  override start(script: string, args?: readonly string[]): Script {
+    if (script !== START_HELPER) return super.start(script, args)
+    void this.idle?.end()
+    const helper = new HelperInThisProcess(this.#fault, this.#env.every_host !== undefined)
+    this.#children.push(helper)
+    return helper
   }
 
   protected spawn(words: readonly string[]): ChildProcess {
@@ -119,4 +133,52 @@ export class FakeHost extends Host {
   async reach(): Promise<string> {
     return ''
   }
+}
+
+/** Each request is a step that may have a fault. After one, the connection is broken. */
+class HelperInThisProcess extends EventEmitter implements Script {
+  readonly stdin: Transform
+  readonly stdout = new PassThrough()
+  readonly stderr = null
+  exitCode: number | null = null
+  readonly #input = new PassThrough()
+
+  constructor(nextFault: () => Fault['kind'] | null, isElsewhere: boolean) {
+    super()
+    let fault: Fault['kind'] | null = null
+    this.stdin = new Transform({
+      transform: (request, _, done) => {
+        fault = nextFault()
+        if (fault === 'silent') this.kill()
+        else this.#input.write(request)
+        done()
+      },
+    }).on('finish', () => this.kill())
+
+    const output = new PassThrough().on('data', (chunk: Buffer) => {
+      if (this.exitCode === null) this.stdout.write(fault === null ? chunk : chunk.subarray(0, 2))
+      if (fault !== null) this.kill()
+    })
+    this.stdout.write('\u0002paceline\u0003')
+    serveRequests(this.#input, output, isElsewhere).catch(() => this.kill())
+  }
+
+  kill(): void {
+    if (this.exitCode !== null) return
+    this.exitCode = 255
+    this.#input.end()
+    this.stdout.end()
+    setImmediate(() => this.emit('close', this.exitCode))
+  }
+}
+
+/** A script that runs this checkout, in the place of the executable. */
+export const OWN_PROGRAM = `#!/bin/sh\nexec '${process.execPath}' '${path.resolve(import.meta.dirname, '../../../bin/paceline.js')}' "$@"\n`
+
+/** Puts a program into the folder that a host with this XDG_CACHE_HOME uses. Returns its folder for runs. */
+export function putProgram(cache: string, build = `${ownVersion()}-checkout`, text = OWN_PROGRAM): string {
+  const home = path.join(cache, 'paceline')
+  for (const folder of [build, 'runs']) mkdirSync(path.join(home, folder), { recursive: true, mode: 0o700 })
+  writeFileSync(path.join(home, build, 'paceline'), text, { mode: 0o700 })
+  return path.join(home, 'runs')
 }

@@ -109,6 +109,11 @@ export const USES: readonly Use[] = [
     prints: /the mock refuses/,
     loads: launch('remote/abort-run', 'remote/name-runs'),
   },
+  {
+    script: `(echo '{"type":"look","folder":"./none"}'; until [ -s answer ]; do sleep 0.1; done) | paceline on-host > answer; cat answer`,
+    prints: /"state":"gone"/,
+    loads: launch('remote/helper/serve'),
+  },
   { script: onlyOnLoopback(`${TASK} paceline run null.yaml`), prints: VERDICT, loads: launch('slurm/slurm-task') },
   {
     script: 'paceline run twice.yaml --agents 1; touch mended; paceline run --resume results/local-*',

@@ -10,7 +10,7 @@ import { describeFailure } from '../../../shared/system/failure.ts'
 import { HostError } from '../../../shared/system/host-error.ts'
 import { printable, shellWord } from '../../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
-import { Host, type Input, type Output, whyFailed } from '../remote/host.ts'
+import { BROKEN_OFF, Host, type Input, type Output, whyFailed } from '../remote/host.ts'
 import { nameHosts } from '../remote/host-list.ts'
 import { KeptProgram } from '../remote/keeper.ts'
 import { attachCommand, type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
@@ -410,7 +410,7 @@ class PodHost extends Host {
     const output = await super.run(`(\n${script}\n) && printf '${DONE}'`, args, input)
     const end = output.stdout.lastIndexOf(DONE)
     if (end !== -1) return { ...output, stdout: output.stdout.subarray(0, end) }
-    return output.code === 0 ? { ...output, code: null, stderr: 'the connection ended before the answer' } : output
+    return output.code === 0 ? { ...output, code: null, stderr: BROKEN_OFF } : output
   }
 
   override commandLine(script: string, args: readonly string[]): readonly string[] {

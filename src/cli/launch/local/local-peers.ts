@@ -3,12 +3,11 @@
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
-import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { z } from 'zod'
 import type { LogLine } from '../../../agent/events.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { makeFolder } from '../../../results/mod.ts'
@@ -24,6 +23,7 @@ import { keyPlaces, rendezvousDir, userFolderIn } from '../../../shared/system/u
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { say } from '../../terminal/say.ts'
+import { eventsIn } from '../peer-log.ts'
 import { AgentProcess, type Exit, KILLED_MS, programOnNode } from './agent-process.ts'
 import { isStandalone, ownPermissions } from './deno-permissions.ts'
 import { followLog } from './follow-log.ts'
@@ -168,10 +168,8 @@ export class LocalPeers {
   /** The message of a warning that any peer has logged; null if none has. */
   async warningOf(code: string): Promise<string | null> {
     for (const { name } of this.#peers) {
-      for (const line of (await readFile(this.logOf(name), 'utf8')).split('\n')) {
-        const parsed = line.includes(code) ? warning.safeParse(JSON.parse(line)) : null
-        if (parsed?.success && parsed.data.code === code) return parsed.data.message
-      }
+      const warning = (await eventsIn(this.logOf(name), ['node.warning'])).find((one) => one.code === code)
+      if (warning !== undefined) return warning.message
     }
     return null
   }
@@ -228,9 +226,10 @@ export class LocalPeers {
   async #backAfter(name: string, signal: NodeJS.Signals | null): Promise<number | null> {
     const { command, plan, task } = this.#options
     if (task !== undefined || (command.backAfter === null && !hasRejoin(plan))) return null
-    const log = await readFile(this.logOf(name), 'utf8')
-    if (log.includes('"code":"KILLED"')) return command.backAfter
-    const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM' || log.includes('"reason":"SIGTERM"')
+    const events = await eventsIn(this.logOf(name), ['node.warning', 'node.leaving'])
+    if (events.some((one) => one.event === 'node.warning' && one.code === 'KILLED')) return command.backAfter
+    const wasTerminated = events.some((one) => one.event === 'node.leaving' && one.reason === 'SIGTERM')
+    const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM' || wasTerminated
     return isKilled && hasRejoin(plan) ? RESTART_MS : null
   }
 
@@ -287,8 +286,6 @@ async function makeScratch(folder: string): Promise<void> {
     )
   }
 }
-
-const warning = z.object({ event: z.literal('node.warning'), code: z.string(), message: z.string() })
 
 function canHoldKey(place: string): boolean {
   return orElse(() => userFolderIn(place), null) !== null

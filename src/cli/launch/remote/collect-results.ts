@@ -2,7 +2,7 @@
 
 import { mkdtempDisposable, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { isDecided } from '../../../agent/control/follow.ts'
+import { isDecided } from '../../../agent/control/plan-ends.ts'
 import { witnessesOf } from '../../../agent/editions/witnesses.ts'
 import { agentFolder, newFolder, readDecisions } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
@@ -16,7 +16,7 @@ import type { FoundRun } from './find-run.ts'
 import { nameHosts } from './host-list.ts'
 import type { HostedPeer } from './hosted-peer.ts'
 import { placeIn, type RunOnHosts } from './leave-hosts.ts'
-import { fetchFiles, type PeerFolder, planIdOn, type Recorded, recordedBy } from './remote-peer.ts'
+import { fetchFiles, type PeerFolder, planIdOn, type Recorded, recordedBy } from './peer-folder.ts'
 
 const FETCHES_AT_ONCE = 32
 

@@ -1,9 +1,11 @@
 /** A process beside the command that stops the peers if the command is killed. The peers can't tell that from a broken connection. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { KILLED_SIGNAL } from '../../../shared/system/parent.ts'
 import { quoted } from '../ssh/route.ts'
 import { escapedLine } from './host.ts'
-import { type PeerFolder, stopCommand } from './remote-peer.ts'
+import { WORKS_IN } from './list-runs.ts'
+import type { PeerFolder } from './peer-folder.ts'
 
 /** With its defaults, sshd drops logins if ten others are under way. */
 const LOGINS_AT_ONCE = 8
@@ -31,6 +33,15 @@ done
 wait
 `
 
+/** `$1`: folder of a peer. Tells that peer that its command was killed. No command is left that could talk to a helper. */
+const TELL_OF_KILL = `
+${WORKS_IN}
+[ -d "\${1%/*}" ] || exit 3
+[ -e "$1/pid" ] || exit 0
+{ read -r pid && read -r node; } < "$1/pid" && [ "$node" = "$(uname -n)" ] || exit 4
+! works_in "$1" || kill -s ${KILLED_SIGNAL.replace('SIG', '')} "$pid"
+`
+
 /** Starts a detached shell process that stops the peers on their hosts if this command dies before it calls `dismiss`. */
 export class DeathWatch {
   readonly #watcher: ChildProcess
@@ -42,7 +53,8 @@ export class DeathWatch {
     this.#watcher.on('error', () => {})
     this.#watcher.stdin?.on('error', () => {})
 
-    for (const words of peers.map(stopCommand)) {
+    for (const { host, folder } of peers) {
+      const words = host.commandLine(TELL_OF_KILL, [folder])
       if (words !== null) this.#watcher.stdin?.write(`${escapedLine(words.map(quoted).join(' '))}\n`)
     }
   }

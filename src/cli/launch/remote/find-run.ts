@@ -4,8 +4,9 @@ import { PacelineError } from '../../../shared/errors.ts'
 import type { Host } from './host.ts'
 import { HostedPeer } from './hosted-peer.ts'
 import type { Launcher } from './launcher.ts'
+import { joinListings, listFolders, ofLastStart } from './list-runs.ts'
+import { type PeerFolder, startedOn } from './peer-folder.ts'
 import { HostWarnings } from './problems.ts'
-import { findPeers, type PeerFolder, startedOn } from './remote-peer.ts'
 import type { RunState } from './run-state.ts'
 import { type HowStarted, readStarted } from './started.ts'
 
@@ -58,6 +59,29 @@ export async function findRun(
   const silent = missing.filter((target) => !gone.includes(target))
   const close = async (): Promise<void> => void (await Promise.all(hosts.map((host) => host.close())))
   return { targets, hosts, peers, silent, gone, [Symbol.asyncDispose]: close }
+}
+
+/**
+ * Searches these hosts for the folders of a run's peers. Returns those peers, and as `silent` the hosts that didn't answer or whose answer
+ * is unclear. If several runs had this ID, only the last one counts.
+ * `unreached`: the run's hosts without a connection. While a host is unreached or silent, a folder only counts on the host that made it,
+ * because hosts may share a home.
+ */
+export async function findPeers(
+  hosts: readonly Host[],
+  runId: string,
+  unreached: readonly string[],
+): Promise<{ readonly peers: readonly PeerFolder[]; readonly silent: readonly string[] }> {
+  const { peers, silent } = joinListings(await Promise.all(hosts.map((host) => listFolders(host, runId))))
+  const last = ofLastStart(peers.filter((peer) => peer.runId === runId))
+  const own = last.flatMap(({ at, isElsewhere }) => (isElsewhere ? [] : at))
+
+  const unclaimed = new Map(last.map(({ at }) => [at.folder, at]))
+  for (const { folder } of own) unclaimed.delete(folder)
+  const others = [...unclaimed.values()]
+  if (silent.length + unreached.length === 0) return { peers: [...own, ...others], silent }
+  // These may be the folders of peers that still run on a silent host.
+  return { peers: own, silent: [...silent, ...others.map(({ host }) => host.target)] }
 }
 
 function savedOn(hosts: readonly Host[], saved: RunState): PeerFolder[] {

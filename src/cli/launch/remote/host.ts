@@ -10,6 +10,11 @@ import type { PacelineError } from '../../../shared/errors.ts'
 const OUTPUT_BEGINS = '\u0002paceline\u0003'
 const BEGIN = "printf '\\002paceline\\003'\n"
 
+/** kubectl also exits with 0 if its connection breaks. */
+export const BROKEN_OFF = 'the connection ended before the answer'
+
+const STDERR_CHARS_MAX = 1000
+
 export type Input = Iterable<Buffer> | AsyncIterable<Buffer>
 
 /** A child process, or what stands for one. It emits `close` with its exit code, or `error` if it can't be started. */
@@ -27,6 +32,13 @@ export interface Output {
   readonly stderr: string
 }
 
+export interface ScriptEnd {
+  /** Null if it couldn't be started, or was killed. */
+  readonly code: number | null
+  /** Only its last part. */
+  readonly stderr: string
+}
+
 /** A line of the table of problems: what is wrong with a host, then a semicolon and the cure. */
 export type Problem = readonly [target: string, problem: string]
 
@@ -38,6 +50,8 @@ export abstract class Host {
   readonly addresses: readonly string[]
   /** Set once the host can't be reached any more because a login was refused. No further login is tried. */
   refusal: PacelineError | null = null
+  /** A script that only waits for work. It is ended when any other one starts, because sshd may allow few sessions. */
+  idle: { end(): Promise<void> } | null = null
   /** A check before the start hangs if it takes longer. A scheduler may need minutes to start a script. */
   readonly checkMs: number = 300_000
   readonly #servers: Server[] = []
@@ -58,6 +72,7 @@ export abstract class Host {
 
   /** Starts a POSIX shell script on the host. `args` become `$1`, `$2`, … */
   start(script: string, args: readonly string[] = []): Script {
+    void this.idle?.end()
     return this.spawn(this.words(script, args))
   }
 
@@ -102,6 +117,7 @@ export abstract class Host {
 
   async close(): Promise<void> {
     for (const server of this.#servers) server.close()
+    await this.idle?.end()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -144,8 +160,21 @@ export async function outputOf(
   return { code: await ended, stdout: await stdout, stderr }
 }
 
+/** Resolves when a script has ended. Never rejects, and from now on a write to its closed input does no harm. */
+export function watchScript(script: Script): Promise<ScriptEnd> {
+  let stderr = ''
+  script.stdin?.on('error', () => {})
+  script.stderr?.on('data', (text) => {
+    stderr = `${stderr}${text}`.slice(-STDERR_CHARS_MAX)
+  })
+  return new Promise((resolve) => {
+    script.once('error', ({ message }) => resolve({ code: null, stderr: message }))
+    script.once('close', (code) => resolve({ code, stderr }))
+  })
+}
+
 /** The last line that a failed process printed to standard error, or its exit code. */
-export function whyFailed({ code, stderr }: Output): string {
+export function whyFailed({ code, stderr }: ScriptEnd): string {
   return stderr.trim().split('\n').at(-1) || `exit code ${code}`
 }
 

@@ -4,7 +4,8 @@ import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_OF_STATUS } from '../../
 import { atMost } from '../../../shared/system/at-most.ts'
 import type { Launcher } from './launcher.ts'
 import type { Watched } from './lookout.ts'
-import { lookAt, type PeerFolder, type PeerState, type RemotePeer, stopOnHost } from './remote-peer.ts'
+import { lookAt, type PeerFolder, type PeerState, stopOnHost } from './peer-folder.ts'
+import type { RemotePeer } from './remote-peer.ts'
 
 /** kubectl may wait forever for a server that has fallen silent. Slurm may need 40 s at the end of a job. */
 const LOOK_MS = 60_000
@@ -28,7 +29,7 @@ export class HostedPeer implements Watched {
   /** A look has found its folder. */
   #wasSeen = false
   /** The last one that its host has told. */
-  #pulse: number | null = null
+  #pulse: number | undefined
   #hasSamePulse = false
   #isEndedOnHost = false
 
@@ -79,12 +80,12 @@ export class HostedPeer implements Watched {
   }
 
   async look(): Promise<PeerState> {
-    const seen = this.isRefused() ? 'late' : await atMost(LOOK_MS, lookAt(this.#at))
-    if (seen === 'late' || seen.state === 'unknown') this.#answer = (await this.#isHostGone()) ? 'gone' : 'unknown'
+    const seen = this.isRefused() ? null : await lookAt(this.#at, LOOK_MS)
+    if (seen === null) this.#answer = (await this.#isHostGone()) ? 'gone' : 'unknown'
     else {
       this.#answer = seen.state
       this.#isEndedOnHost = (seen.state === 'ended' && !seen.isPresumed) || seen.state === 'gone'
-      this.#hasSamePulse = seen.pulse !== null && seen.pulse === this.#pulse
+      this.#hasSamePulse = seen.pulse !== undefined && seen.pulse === this.#pulse
       this.#pulse = seen.pulse
     }
 

@@ -4,7 +4,7 @@
  */
 
 import { EndedPeers } from '../../../agent/control/ended-peers.ts'
-import { isDecided } from '../../../agent/control/follow.ts'
+import { isDecided } from '../../../agent/control/plan-ends.ts'
 import { exitAfterSignal } from '../../../criteria/mod.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
@@ -26,7 +26,8 @@ import { HostedPeer } from './hosted-peer.ts'
 import { abortCommand, attachCommand } from './launcher.ts'
 import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
 import { GIVE_UP_MS, Lookout, type WaitEnd } from './lookout.ts'
-import { type RemotePeer, stateOf } from './remote-peer.ts'
+import { stateOf } from './peer-folder.ts'
+import type { RemotePeer } from './remote-peer.ts'
 import { type HostedAgent, type RestartOptions, Restarts } from './restarts.ts'
 import { forgetPeers, noteEnd } from './run-state.ts'
 

@@ -12,11 +12,8 @@ import type { Problem } from './host.ts'
 import { nameHosts } from './host-list.ts'
 import { HostProgress } from './host-progress.ts'
 import { sharedProblems } from './problems.ts'
-import { installProgram } from './program.ts'
+import { COPIES_AT_ONCE, installProgram } from './program.ts'
 import { type Answers, askHost } from './survey.ts'
-
-/** More copies at once aren't faster, and could fill the line until connections count as dead. */
-const COPIES_AT_ONCE = 16
 
 /** `$1`: folder of this version, `$2`: a name that all hosts of this start use. Of the hosts that share the folder, one gets "first". */
 const CLAIM = `

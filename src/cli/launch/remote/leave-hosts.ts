@@ -1,7 +1,7 @@
 /** The end of a run on other hosts: leaves its peers, and gives back the hosts whose files have arrived. */
 
 import path from 'node:path'
-import { isDecided } from '../../../agent/control/follow.ts'
+import { isDecided } from '../../../agent/control/plan-ends.ts'
 import { agentFolder } from '../../../results/mod.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
@@ -11,8 +11,8 @@ import { wantsDecisionLogs } from '../../session/settle.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import { nameHosts } from './host-list.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
+import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './peer-folder.ts'
 import { HostWarnings } from './problems.ts'
-import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './remote-peer.ts'
 import { forgetPeers } from './run-state.ts'
 
 /** A host that needs longer to remove the run's own folder is named with the command that does it. */

@@ -1,12 +1,20 @@
-/** Asks hosts which runs they have. It needs no run ID, no key and nothing that the machine of the start has saved. */
+/**
+ * Asks hosts which runs they have. It needs no run ID, no key and nothing that the machine of the start has saved. It is a shell script,
+ * like the survey, because it also examines hosts that have no program yet, and must leave nothing on them.
+ */
 
 import { plainName } from '../../../shared/names.ts'
 import { HOMES } from './home.ts'
 import type { Host } from './host.ts'
 import type { Launcher } from './launcher.ts'
-import { type PeerFolder, WORKS_IN } from './remote-peer.ts'
+import type { PeerFolder } from './peer-folder.ts'
 import { type HowStarted, readStarted } from './started.ts'
 import { askHost } from './survey.ts'
+
+/** Defines `works_in FOLDER` for the process `$pid`. After a restart of the host, another program may have a peer's number, but not its folder. */
+export const WORKS_IN = `
+works_in() { cwd=$(cd "/proc/$pid/cwd" 2> /dev/null && pwd -P) && [ "$cwd" = "$(cd "$1" && pwd -P)" ]; }
+`
 
 /**
  * Prints a line for each folder of this host's peers. Slurm sets `every_host` if it reads a shared home in place of a node.
@@ -18,7 +26,8 @@ ${WORKS_IN}
 own_node=$(uname -n)
 list_in() {
   for folder in "$1"/runs/*@*@*; do
-    [ -f "$folder/pid" ] && { read -r pid && read -r node; } < "$folder/pid" || continue
+    [ -f "$folder/pid" ] || continue
+    { read -r pid; read -r node; true; } < "$folder/pid" || { printf 'unreadable %s\\n' "$folder"; continue; }
     if [ -n "$every_host" ]; then life=elsewhere
     elif [ "$node" != "$own_node" ]; then continue
     elif works_in "$folder"; then life=alive
@@ -44,6 +53,8 @@ export interface ListedPeer {
   /** As in 20270102T043000Z. */
   readonly startedAt: string
   readonly isAlive: boolean
+  /** Another machine with the same home has answered in place of its host. */
+  readonly isElsewhere: boolean
   /** Null for a run of an earlier release. */
   readonly started: HowStarted | null
 }
@@ -67,17 +78,33 @@ export interface Listing {
  * listed as silent.
  */
 export async function listOn(host: Host): Promise<Listing> {
+  const listing = await listFolders(host)
+  // Slurm can't say whether a run that was started over SSH has ended.
+  return {
+    ...listing,
+    peers: listing.peers.filter(({ isElsewhere, started }) => !isElsewhere || started?.command.slurm),
+  }
+}
+
+/** Does the same, with all folders that the host can see. It also counts as silent if it can't read a folder of the run `wanted`. */
+export async function listFolders(host: Host, wanted?: string): Promise<Listing> {
   const { target } = host
   const all = await askHost(host, LIST, []).catch(() => null)
   if (all === null || all('listed').length === 0) return silentListing(target)
+  if (all('unreadable').some((folder) => folder.includes(`/runs/${wanted}@`))) return silentListing(target)
 
   const peers = all('peer').flatMap((line) => {
     const [, life, folder = '', runId = '', startedAt = '', name = '', text = ''] = PEER.exec(line) ?? []
     if (!plainName.pattern.test(runId)) return []
     const started = readStarted(text, runId)
-    // Slurm can't say whether a run that was started over SSH has ended.
-    if (life === 'elsewhere' && started?.command.slurm !== true) return []
-    return { at: { host, name, folder }, runId, startedAt, isAlive: life === 'alive', started }
+    return {
+      at: { host, name, folder },
+      runId,
+      startedAt,
+      isAlive: life === 'alive',
+      isElsewhere: life === 'elsewhere',
+      started,
+    }
   })
   const foreign = all('foreign').flatMap((line) => {
     const [, user = '', runId = ''] = FOREIGN.exec(line) ?? []
@@ -116,6 +143,12 @@ export async function listScheduled(launcher: Launcher): Promise<Listing> {
     listings.push(silentListing('the scheduler'))
   }
   return joinListings(listings)
+}
+
+/** Of the peers of one run ID, returns those of the run that started last. */
+export function ofLastStart(peers: readonly ListedPeer[]): ListedPeer[] {
+  const starts = peers.map(({ startedAt }) => startedAt).sort()
+  return peers.filter(({ startedAt }) => startedAt === starts.at(-1))
 }
 
 /** Returns the listing of a host that hasn't answered. */

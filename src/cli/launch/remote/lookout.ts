@@ -5,7 +5,7 @@
 
 import { addAbortListener } from 'node:events'
 import { abortWaitMs } from '../../../barrier/mod.ts'
-import type { PeerState } from './remote-peer.ts'
+import type { PeerState } from './peer-folder.ts'
 
 const TICK_MS = 250
 /** The machine was asleep if a tick takes longer. That time counts for no limit. */

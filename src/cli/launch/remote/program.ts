@@ -104,6 +104,9 @@ async function builtFor(platform: string): Promise<string> {
 /** The oldest that Node and the C module run on. */
 export const GLIBC_MIN = '2.28'
 
+/** More copies at once aren't faster, and could fill the line until connections count as dead. */
+export const COPIES_AT_ONCE = 16
+
 /** Exit codes of the script. */
 const NOT_STORED = 3
 const NOT_RUN = 4
@@ -146,7 +149,7 @@ const packed = new Map<string, Promise<Buffer>>()
  */
 export async function installProgram(
   host: Host,
-  facts: HostFacts & Home,
+  facts: HostFacts & Pick<Home, 'home'>,
   { file, version }: Program,
 ): Promise<string | null> {
   const bytes = await contentOf(file, facts.hasGzip)

@@ -81,9 +81,8 @@ export async function askHost(
   script: string,
   args: readonly string[],
   input: readonly Buffer[] = [],
-  waitMs = 0,
 ): Promise<Answers> {
-  const output = await runCheck(host, script, args, input, waitMs)
+  const output = await runCheck(host, script, args, input)
   if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
 
   const what =
@@ -91,16 +90,15 @@ export async function askHost(
   throw new HostError('HOST_UNUSABLE', host.target, `${what}; check what "${sshCommand(host.target)} sh -c pwd" prints`)
 }
 
-/** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. `waitMs`: how long the script itself may wait. */
+/** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. */
 async function runCheck(
   host: Host,
   script: string,
   args: readonly string[],
   input: readonly Buffer[] = [],
-  waitMs = 0,
 ): Promise<Output> {
   const child = host.start(script, args)
-  const output = await atMost(host.checkMs + waitMs, outputOf(child, input, printedBy(child)))
+  const output = await atMost(host.checkMs, outputOf(child, input, printedBy(child)))
   if (output !== 'late') return output
 
   child.kill()

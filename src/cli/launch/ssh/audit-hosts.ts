@@ -1,7 +1,7 @@
 /** `paceline verify --hosts`: the reads of an audit happen on the hosts, and everything else on this machine. */
 
 import { createInterface } from 'node:readline'
-import { buffer, text } from 'node:stream/consumers'
+import { buffer } from 'node:stream/consumers'
 import { z } from 'zod'
 import type { Plan } from '../../../plan/mod.ts'
 import { inputError, usageError } from '../../../shared/errors.ts'
@@ -13,7 +13,7 @@ import { type AuditHosts, answerAudit, hostNamesOf, type OwnHost, type PastRun }
 import { readEnvironment } from '../../session/env-file.ts'
 import { say } from '../../terminal/say.ts'
 import { checkHost, type ReadyHost } from '../remote/check-hosts.ts'
-import { type Host, printedBy, whyFailed } from '../remote/host.ts'
+import { type Host, printedBy, watchScript, whyFailed } from '../remote/host.ts'
 import { destinationOf, planHosts } from '../remote/host-list.ts'
 import { installOn, programWords } from '../remote/install.ts'
 import type { Launcher } from '../remote/launcher.ts'
@@ -132,16 +132,13 @@ export class HostAudits implements AuditHosts {
 
 async function askOn(ready: ReadyHost, line: string): Promise<unknown> {
   const child = ready.host.start('exec "$@" verify - --on-host --json', programWords(ready))
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve).once('error', () => resolve(null)))
-  child.stdin?.on('error', () => {}).write(`${line}\n`)
-  const [stdout, stderr, code] = await Promise.all([
-    buffer(printedBy(child)),
-    child.stderr ? text(child.stderr) : '',
-    ended,
-  ])
+  const ended = watchScript(child)
+  child.stdin?.write(`${line}\n`)
+  const stdout = await buffer(printedBy(child))
+  const end = await ended
   const document = jsonIn(stdout.toString('utf8'))
-  if (code === 0 && document !== undefined) return document
-  throw new Error(failureSchema.safeParse(document).data?.error.message ?? whyFailed({ code, stdout, stderr }))
+  if (end.code === 0 && document !== undefined) return document
+  throw new Error(failureSchema.safeParse(document).data?.error.message ?? whyFailed(end))
 }
 
 /**

@@ -4,8 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { KubernetesLauncher } from '../../../../src/cli/launch/kubernetes/kubernetes.ts'
-import { type PeerFolder, removeFolder, stopOnHost } from '../../../../src/cli/launch/remote/remote-peer.ts'
+import { type PeerFolder, removeFolder, stopOnHost } from '../../../../src/cli/launch/remote/peer-folder.ts'
 import { tempFolder } from '../../../io/helpers.ts'
+import { putProgram } from '../fake-launcher.ts'
 
 const POD = { metadata: { name: 'pod' }, spec: {}, status: { phase: 'Running', podIP: '127.0.0.1' } }
 
@@ -19,11 +20,14 @@ shift
 ${exec}`
   writeFileSync(path.join(folder, 'kubectl'), script, { mode: 0o755 })
   vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
+  vi.stubEnv('XDG_CACHE_HOME', folder)
   onTestFinished(() => void vi.unstubAllEnvs())
 
   const launcher = new KubernetesLauncher({ runId: 'run', pods: null, context: null, namespace: null })
   await launcher.find()
-  return { host: await launcher.connect('pod'), name: 'pod', folder: path.join(folder, 'peer') }
+  const host = await launcher.connect('pod')
+  onTestFinished(() => host.close())
+  return { host, name: 'pod', folder: path.join(putProgram(folder), 'peer') }
 }
 
 it('a whole answer says that the peer has stopped', async () => {

@@ -1,16 +1,12 @@
-import { spawn } from 'node:child_process'
 import { mkdirSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { Host } from '../../../../src/cli/launch/remote/host.ts'
 import { ownFilesOf, placeIn } from '../../../../src/cli/launch/remote/leave-hosts.ts'
-import { fetchFiles } from '../../../../src/cli/launch/remote/remote-peer.ts'
+import { fetchFiles } from '../../../../src/cli/launch/remote/peer-folder.ts'
 import { tempFolder } from '../../../io/helpers.ts'
+import { FakeHost } from '../fake-launcher.ts'
 
-/** It only runs scripts. */
-const thisMachine: Host = Object.assign(Object.create(Host.prototype), {
-  spawn: ([program = '', ...args]: readonly string[]) => spawn(program, args),
-})
+const thisMachine = new FakeHost('a', '', () => null)
 
 it('a plan with private texts stays private when it is fetched from a host', async () => {
   const [folder, out] = [tempFolder(), tempFolder()]

@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Lookout } from '../../../../src/cli/launch/remote/lookout.ts'
-import type { PeerState } from '../../../../src/cli/launch/remote/remote-peer.ts'
+import type { PeerState } from '../../../../src/cli/launch/remote/peer-folder.ts'
 
 const MINUTE = 60_000
 
