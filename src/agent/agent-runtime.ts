@@ -16,6 +16,8 @@ import {
 import {
   allowPlan,
   createEngine,
+  hold,
+  idle,
   Lease,
   now,
   type ReleasedStage,
@@ -33,6 +35,7 @@ import type { Interruption } from '../work/inventory/interruption.ts'
 import { EMPTY_INVENTORY } from '../work/inventory/inventory.ts'
 import type { DirectUnits } from '../work/paths.ts'
 import { patienceOf } from '../work/progress.ts'
+import { withCauses } from '../work/results/causes.ts'
 import type { Action } from '../work/timed-command.ts'
 import type {
   ArmedStage,
@@ -40,6 +43,7 @@ import type {
   Engine,
   PastStage,
   RestoreStep,
+  Run,
   StageContext,
   StageResult,
   StageWork,
@@ -49,12 +53,12 @@ import { ChannelEnd, type Wires } from './channel-end.ts'
 import { planOfSpec } from './control/submitted-plan.ts'
 import { attemptsOf, formerStorageOf, interruptionOf, validationForRest } from './earlier-attempts.ts'
 import { refuseFormerObjects } from './former-objects.ts'
-import { makeUpStage } from './make-up.ts'
+import { makeUpRun } from './make-up.ts'
 import { ownAbout } from './own-about.ts'
-import { findDirectUnits, planWithUnits, withBufferedNamed } from './path-target.ts'
+import { bufferedLoads, findDirectUnits, planWithUnits } from './path-target.ts'
 import { Releases } from './releases.ts'
-import { checkVersionOfRun, withSameVersion } from './same-version.ts'
-import { StepWatch, skippedStage } from './step-watch.ts'
+import { checkVersionOfRun, failIfOtherVersion } from './same-version.ts'
+import { StepWatch } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
 import { TurnWatch } from './turn-watch.ts'
 
@@ -142,7 +146,7 @@ export class AgentRuntime {
   /** Reports of replaced members that no release has repeated yet. */
   #kept: readonly StageReport[] = []
   /** The last make-up that this agent has helped in. It takes the place of its stage. */
-  #makeUp: { readonly sequence: number; readonly stage: ArmedStage } | null = null
+  #makeUp: { readonly sequence: number; readonly stage: Promise<ArmedStage> } | null = null
   /** All attempts of a resumed plan, including this one. Empty unless the plan was resumed. */
   #attempts: readonly Attempt[] = []
   #restoreSteps: RestoreStep[] = []
@@ -481,7 +485,7 @@ export class AgentRuntime {
    * `lateByMs`: for the stage in which this process is admitted, how long it will have run at this process's start.
    */
   arm(sequence: number, members: readonly Member[], lateByMs?: number): Promise<ArmedStage> {
-    if (this.#makeUp?.sequence === sequence) return Promise.resolve(this.#makeUp.stage)
+    if (this.#makeUp?.sequence === sequence) return this.#makeUp.stage
     this.#steps.noteMembers(sequence, members.length)
     if (this.reasonToSkip(sequence) !== undefined) return this.#skip(sequence, members)
     if (this.#steps.rateOf(sequence) === null) return Promise.reject(new Error('The rate of this step is not decided'))
@@ -490,38 +494,56 @@ export class AgentRuntime {
     const incarnations = (lateByMs === undefined && this.#incarnationsAt.get(sequence)) || this.#incarnations
     const key = JSON.stringify([this.#inOrder(members).map(({ name }) => name), unfinished, incarnations, lateByMs])
     if (this.#armed?.sequence === sequence && this.#armed.members === key) return this.#armed.stage
-    const stage = this.#prepared.then(async ({ plan, units, engine, containment }) => {
+    const stage = this.#prepared.then(async (prepared) => {
+      const { plan, engine } = prepared
       await this.#resumed
       await this.#recalled
-      const { agent, start } = this
-      const { planned, work, context: whole } = this.#partIn(plan, sequence, members, incarnations)
-      const context = lateByMs === undefined ? whole : { ...whole, lateByMs }
-      const plain = await engine.arm(work, context)
-      const armed = this.#withRestarts(withBufferedNamed(plain, work, context, units), context, planned)
-      const commands = planned.during?.filter(({ on }) => on === agent) ?? []
-      const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
-      const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs, this.lease)
-      const counted =
-        sequence === plan.stages.length ? withLastCount(limited, { planned, work, context }, engine) : limited
-      if (!planned.validates) return counted
-      const { leader, ballot } = start
-      return withSameVersion(counted, { name: leader, version: () => this.#options.versionOf(ballot.peer) })
+      const part = this.#partIn(plan, sequence, members, incarnations)
+      const context = lateByMs === undefined ? part.context : { ...part.context, lateByMs }
+      return this.#withPlanRules(await engine.arm(part.work, context), { ...part, context }, prepared)
     })
     stage.catch(() => {})
     this.#armed = { sequence, members: key, stage }
     return stage
   }
 
-  /** Returns a stage that is left out. If it is the plan's last, it still counts the puts. */
-  async #skip(sequence: number, members: readonly Member[]): Promise<ArmedStage> {
-    const prepared = await this.#prepared.catch(() => null)
-    if (sequence !== prepared?.plan.stages.length) return skippedStage
+  /** Adds what the plan asks for around the engine's work: commands, the time limit, the last count, and the check of the version. */
+  #withPlanRules(armed: ArmedStage, part: OwnStage, prepared: Prepared): ArmedStage {
+    const { planned, work, context } = part
+    const { units, containment } = prepared
+    // With `rejoin`, the restart of an agent is a fault that the user has asked for.
+    const restarts = planned.spec.barrier.rejoinMs !== undefined && { hasFaults: () => this.#hasRestartSince(context) }
+    const buffered = bufferedLoads(work, context, units)
+    const load: Run = async (options) => withCauses(await armed.run({ ...restarts, ...options }), buffered)
 
-    return withLastCount(
-      skippedStage,
-      this.#partIn(prepared.plan, sequence, members, this.#incarnations),
-      prepared.engine,
-    )
+    const { during = [] } = planned
+    const commands = during.filter(({ on }) => on === this.agent)
+    const timed = during.length > 0 ? withCommands(load, commands, { context, containment }) : load
+    const limited = withTimeLimit({ ...armed, run: timed }, planned.timeoutMs, this.lease)
+
+    const { leader, ballot } = this.start
+    const run: Run = async (options) => {
+      const result = await withLastCount(await limited.run(options), part, prepared, options.signal)
+      return planned.validates ? failIfOtherVersion(result, leader, this.#options.versionOf(ballot.peer)) : result
+    }
+    return { ...limited, run }
+  }
+
+  /** Returns a stage that is left out. If it is the plan's last, it still counts the puts. */
+  #skip(sequence: number, members: readonly Member[]): Promise<ArmedStage> {
+    return hold(async (gate) => {
+      const prepared = await this.#prepared.catch(() => null)
+      const options = await gate.start()
+      const result = await idle(options)
+      if (sequence !== prepared?.plan.stages.length) return result
+
+      return await withLastCount(
+        result,
+        this.#partIn(prepared.plan, sequence, members, this.#incarnations),
+        prepared,
+        options.signal,
+      )
+    })
   }
 
   /**
@@ -545,16 +567,15 @@ export class AgentRuntime {
     })
     arming.catch(() => {})
     this.#armed = null
-    this.#makeUp = { sequence, stage: makeUpStage(earlier, lost, arming) }
+    const run = makeUpRun(earlier, lost, arming)
+    this.#makeUp = { sequence, stage: hold(async (gate) => await run(await gate.start())) }
   }
 
-  /** Makes a stage with `rejoin` treat the restart of an agent as a fault that the user has asked for. */
-  #withRestarts(stage: ArmedStage, context: StageContext, { spec: { barrier } }: PlanStage): ArmedStage {
-    if (barrier.rejoinMs === undefined) return stage
-    const hasFaults = (): boolean =>
-      context.lateByMs !== undefined ||
-      Object.entries(this.#incarnations).some(([name, count]) => count !== context.incarnations?.[name])
-    return { run: (options) => stage.run({ hasFaults, ...options }) }
+  #hasRestartSince({ lateByMs, incarnations }: StageContext): boolean {
+    return (
+      lateByMs !== undefined ||
+      Object.entries(this.#incarnations).some(([name, count]) => count !== incarnations?.[name])
+    )
   }
 
   /** Sorts members as they were at the start of the plan. Shares go by position, so an agent that has come back takes its old share. */
@@ -654,12 +675,14 @@ function unfinishedIn({ sequence, members, ready, reports, returned = [] }: Rele
   })
 }
 
-/** Makes the plan's last stage count the puts when it ends, unless it has failed the run. */
-function withLastCount(stage: ArmedStage, { planned, work, context }: OwnStage, engine: Engine): ArmedStage {
-  const run: ArmedStage['run'] = async (options) => {
-    const result = await stage.run(options)
-    const hasFailedRun = result.status !== 'ok' && !planned.spec.optional
-    return hasFailedRun ? result : await engine.countPuts(work, context, result, options.signal)
-  }
-  return { ...stage, run }
+/** Adds the count of the puts to the result of the plan's last stage, unless that has failed the run. */
+async function withLastCount(
+  result: StageResult,
+  { planned, work, context }: OwnStage,
+  { plan, engine }: Prepared,
+  signal: AbortSignal,
+): Promise<StageResult> {
+  const hasFailedRun = result.status !== 'ok' && !planned.spec.optional
+  if (context.sequence !== plan.stages.length || hasFailedRun) return result
+  return await engine.countPuts(work, context, result, signal)
 }

@@ -7,7 +7,7 @@
  */
 
 import type { CoreStatus } from '../barrier/mod.ts'
-import { NOT_BEGUN } from '../io/mod.ts'
+import { cancelledBeforeStart, NOT_BEGUN } from '../io/mod.ts'
 import type { PlannedCommand } from '../plan/types.ts'
 import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
@@ -46,7 +46,7 @@ export class BeforeCommands {
       if (outcome !== null) this.outcomes.push(outcome)
       if (outcome?.reason !== '') return faultOf(command, outcome)
     }
-    return signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled before it started') : null
+    return signal.aborted ? cancelledBeforeStart() : null
   }
 
   /** Stops repeating the outcomes of the own commands. Once the load has its start, every member has heard them. */

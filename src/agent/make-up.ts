@@ -8,13 +8,13 @@ import { failedStage, sumOf } from '../results/reports/stage-result.ts'
 import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import { causeOf, withCauses } from '../work/results/causes.ts'
-import type { ArmedStage, RunOptions, StageResult } from '../work/types.ts'
+import type { ArmedStage, Run, RunOptions, StageResult } from '../work/types.ts'
 
 /**
- * Returns a stage that runs `arming`, in which this agent finishes the work of the `lost` agents. Its progress and result include
- * `earlier`: all that this process has done in the stage so far. The stage never rejects, so that `earlier` isn't lost.
+ * Returns a function that runs `arming`, in which this agent finishes the work of the `lost` agents. Its progress and result include
+ * `earlier`: all that this process has done in the stage so far. It never rejects, so that `earlier` isn't lost.
  */
-export function makeUpStage(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {
+export function makeUpRun(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): Run {
   const before = sumOf(earlier.stats)
   const join = (result: StageResult): StageResult => joinPasses(earlier, withoutFailure(result, lost))
 
@@ -24,7 +24,10 @@ export function makeUpStage(earlier: StageResult, lost: readonly string[], armin
     try {
       const stage = await unlessAborted(options.signal, arming)
       const startAt = Math.max(options.startAt, now())
-      const result = await onStageClock(stage, startAt - earlier.startedAt).run({
+      const result = await onStageClock(
+        stage.run,
+        startAt - earlier.startedAt,
+      )({
         ...inner,
         startAt,
         hasMissedStart: false,
@@ -43,7 +46,7 @@ export function makeUpStage(earlier: StageResult, lost: readonly string[], armin
       )
     }
   }
-  return { run: (options) => withEditions(options, run) }
+  return (options) => withEditions(options, run)
 }
 
 /** What has made one agent fail may hit its helpers too. They have done their own shares, so the plan goes on with them. */

@@ -8,8 +8,8 @@ import { isLaneWork, isOwnOp, isWorkload, urisOf } from '../work/lanes/lane-plan
 import { loadNamesOf } from '../work/lanes/stage-loads.ts'
 import { movesData } from '../work/operations.ts'
 import { type DirectUnits, whyNotDirect } from '../work/paths.ts'
-import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
-import type { ArmedStage, Containment, StageContext, StageWork } from '../work/types.ts'
+import { type AgentCause, causeOf } from '../work/results/causes.ts'
+import type { Containment, StageContext, StageWork } from '../work/types.ts'
 
 /**
  * Tries direct I/O in an agent's paths, and returns their units. Empty if all loads can use it, or if a mount doesn't answer within `ms`:
@@ -52,20 +52,10 @@ export function planWithUnits(plan: Plan, units: DirectUnits): Plan {
   return units.size === 0 ? plan : parsePlan(plan.yaml, 'the plan', new Map(), [], null, units)
 }
 
-/** Wraps a stage so that its result names the loads that were buffered, although their target is a path. Their rows then say so. */
-export function withBufferedNamed(
-  stage: ArmedStage,
-  work: StageWork,
-  context: StageContext,
-  units: DirectUnits,
-): ArmedStage {
-  const causes = units.size === 0 ? [] : bufferedIn(work, context, units)
-  return causes.length === 0 ? stage : { run: async (options) => withCauses(await stage.run(options), causes) }
-}
-
-function bufferedIn(work: StageWork, context: StageContext, units: DirectUnits): AgentCause[] {
+/** Returns a note for each load of a stage that is buffered, although its target is a path. Their rows then say so. */
+export function bufferedLoads(work: StageWork, context: StageContext, units: DirectUnits): AgentCause[] {
   // Stages without lanes have their own evidence, and a cleanup moves no data.
-  if (!isLaneWork(work) || 'putUris' in work) return []
+  if (units.size === 0 || !isLaneWork(work) || 'putUris' in work) return []
 
   if (isWorkload(work)) {
     const names = loadNamesOf(work, context)

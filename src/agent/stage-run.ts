@@ -1,8 +1,7 @@
 /** Runs one stage from its start, and tells how far it is. */
 
-import { NOT_BEGUN, now } from '../io/mod.ts'
+import { cancelledBeforeStart, NOT_BEGUN, now } from '../io/mod.ts'
 import { failedStage } from '../results/reports/stage-result.ts'
-import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import type { Edition } from '../work/results/editions.ts'
 import type { Row } from '../work/results/rows.ts'
@@ -52,7 +51,7 @@ export async function runFrom(
       progressIntervalMs: PROGRESS_INTERVAL_SECONDS * 1000,
     })
   } catch (error) {
-    const reason = signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled before it started') : error
+    const reason = signal.aborted ? cancelledBeforeStart() : error
     return failedStage(reason, now())
   }
 }

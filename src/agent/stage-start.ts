@@ -138,7 +138,7 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
 
   try {
     const armed = await unlessAborted(signal, runtime.arm(event.sequence, event.members, lateByMs))
-    if ((await armed.finishArming?.({ signal, onListed, onLocked })) === false) return null
+    if (!(await armed.finishArming({ signal, onListed, onLocked }))) return null
     progress = { ...progress, isArmed: true }
     return await untilAllArmed(stage)
   } catch {

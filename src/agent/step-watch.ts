@@ -24,8 +24,6 @@ import {
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
-import { plainResult } from '../work/results/result.ts'
-import type { ArmedStage } from '../work/types.ts'
 import { lowestRateOf, nextSearchRate } from './rate-search.ts'
 
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
@@ -292,9 +290,4 @@ function medianRate(runs: readonly Rate[], isTotal: boolean): StepRate {
     p99Ns: medianOf(runs.map(({ p99Ns }) => p99Ns)),
     ...(busy.length === 0 ? {} : { busy: Math.min(...busy) }),
   }
-}
-
-/** A stage that does nothing. */
-export const skippedStage: ArmedStage = {
-  run: ({ startAt }) => Promise.resolve(plainResult({ startedAt: startAt, endedAt: startAt })),
 }

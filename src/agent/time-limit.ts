@@ -1,6 +1,6 @@
 /** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others or for a lease. */
 
-import { Lease, now, sleep } from '../io/mod.ts'
+import { type Lease, now, sleep } from '../io/mod.ts'
 import type { ArmedStage } from '../work/types.ts'
 
 /**
@@ -8,7 +8,7 @@ import type { ArmedStage } from '../work/types.ts'
  * null means no limit. The listing of objects before the load counts. Dropping caches, waiting for other agents and time without a valid
  * lease don't.
  */
-export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease: Lease = new Lease()): ArmedStage {
+export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease: Lease): ArmedStage {
   if (timeoutMs === null) return stage
   const reason = `took longer than timeout_secs allows, ${timeoutMs / 1000} s`
   const limit = new AbortController()
@@ -36,7 +36,6 @@ export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease
 
   return {
     finishArming: async (options) => {
-      if (stage.finishArming === undefined) return true
       const stopClock = startClock(now())
       const signal = AbortSignal.any([options.signal, limit.signal])
       return await stage.finishArming({ ...options, signal, onAllListed: stopClock }).finally(stopClock)

@@ -1,6 +1,6 @@
 /** Gives the interrupted stage of a resumed plan the objects that it first had. It uses the lanes of cleanups and prepares, and keeps no figure. */
 
-import { IoError, messageOf } from '../shared/io-errors.ts'
+import { IoError, isIoErrorCode, messageOf } from '../shared/io-errors.ts'
 import { kindOf } from '../shared/schemes.ts'
 import { isRemote, placeOf } from '../shared/uri.ts'
 import { crewOf } from '../work/crew.ts'
@@ -10,14 +10,27 @@ import { EMPTY_INVENTORY } from '../work/inventory/inventory.ts'
 import { areNear, foldersOfOp, haveOnePlace, onAllEndpoints } from '../work/inventory/places.ts'
 import { agentFolder, setsIn, stageMark } from '../work/objects/collections.ts'
 import { limitsOfUnmeasuredWork, patienceOf } from '../work/progress.ts'
-import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
-import type { CleanupWork, PrepareWork, RestoreStep, Resumption, StageContext, StageResult } from '../work/types.ts'
-import { LaneStage, type SetUp } from './engine/arming/lane-stage.ts'
-import { checkNeeded } from './engine/arming/needed-objects.ts'
-import type { EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
+import { type AgentCause, causeOf } from '../work/results/causes.ts'
+import type {
+  CleanupWork,
+  PrepareWork,
+  RestoreStep,
+  Resumption,
+  Run,
+  StageContext,
+  StageResult,
+} from '../work/types.ts'
+import { lock } from './arm-stage.ts'
+import { LaneStage } from './engine/arming/lane-stage.ts'
+import { checkNeeded, checkServers } from './engine/arming/needed-objects.ts'
+import type { PlanRuntime } from './engine/plan/runtime.ts'
+import { hold } from './engine/running/gate.ts'
 import { compute, inThread } from './engine/tasks/run-task.ts'
 import { setUpLanes } from './kinds/cleanup/runner.ts'
 import { surveyMemory } from './kinds/prepare/survey.ts'
+import type { PastStages } from './past-stages.ts'
+import { MOUNT_WAIT_MS } from './perform-stage.ts'
+import { untilAnswering } from './system/answering.ts'
 import { now, sleep } from './system/clock.ts'
 import { isAllowed } from './system/containment.ts'
 
@@ -27,30 +40,31 @@ import { isAllowed } from './system/containment.ts'
  */
 export class Restorer {
   readonly #runtime: PlanRuntime
-  readonly #options: EngineOptions
   readonly #resumption: Resumption
+  /** Of the first stage that is left. */
+  readonly #next: StageContext
   readonly #context: StageContext
   /** How many objects the restoring steps have deleted and prepared. */
   readonly #counts = { deleted: 0, prepared: 0 }
   readonly #warnings: AgentCause[] = []
 
-  /** `context`: of the first stage that is left. */
-  constructor(runtime: PlanRuntime, options: EngineOptions, resumption: Resumption, context: StageContext) {
+  constructor(runtime: PlanRuntime, resumption: Resumption, context: StageContext) {
     this.#runtime = runtime
-    this.#options = options
     this.#resumption = resumption
+    this.#next = context
     // Operation logs have this name.
     this.#context = { ...context, stage: 'restoring' }
   }
 
   /**
-   * Checks that the objects can be restored and that the later stages have theirs, and returns the restoring steps. It changes nothing.
+   * Checks that the objects can be restored and that the later stages have theirs, and returns the restoring steps. It changes no object.
    * Throws IoError, such as NOT_RESTORABLE or OBJECTS_GONE.
    */
-  async check(signal: AbortSignal): Promise<RestoreStep[]> {
+  async check(past: PastStages, signal: AbortSignal): Promise<RestoreStep[]> {
     const runtime = this.#runtime
     const context = this.#context
     const { later, removals } = this.#resumption
+    await this.#checkStorage(past, signal)
 
     const inventory = await runtime.inventory.before(context)
     const stages = later.map((one) => ({
@@ -73,13 +87,40 @@ export class Restorer {
     ]
   }
 
-  /** Adds notes about what was restored to the result of the attempt's first stage. Other results stay as they are. */
-  describeIn(result: StageResult, { sequence }: StageContext): StageResult {
-    if (sequence !== this.#context.sequence) return result
+  /** Checks that the servers and mounts are those of the earlier attempt, repeats the validation, and takes the locks. */
+  async #checkStorage(past: PastStages, signal: AbortSignal): Promise<void> {
+    const runtime = this.#runtime
+    const context = this.#next
+    const { targets = [] } = context
+    const { later, validation, mounts, isSameHost, cleanup } = this.#resumption
+    const [first] = later
+    await checkServers(this.#resumption, runtime)
+    await untilAnswering([...targets, ...mounts.map(({ uri }) => uri)], MOUNT_WAIT_MS, signal)
+    runtime.knownMounts.checkSameAs(mounts, isSameHost)
+    // It must see the targets before the validation creates their folders.
+    await runtime.targetLog.watch(targets, runtime.endpoint, validation?.store)
+    if (first !== undefined) await past.recallBefore(first.work, { isMounted: true })
+
+    if (validation !== null) {
+      const inventory = await runtime.inventory.before(context)
+      const held = await hold((gate) =>
+        runtime.runnerOf(validation).run(validation, { context, runtime, inventory, gate }),
+      )
+      const { status, code, reason } = await held.run({ startAt: now(), signal })
+      if (status !== 'ok') throw new IoError(isIoErrorCode(code) ? code : 'FAILED', reason)
+    }
+    // Restoring changes the objects of the interrupted stage before that stage is armed.
+    if (first !== undefined) await lock(first.work, first.context, runtime, signal)
+    runtime.locks.expectFormer(cleanup, context)
+  }
+
+  /** Returns the notes about what was restored, for the result of the attempt's first stage. Other stages get none. */
+  notesFor({ sequence }: StageContext): AgentCause[] {
+    if (sequence !== this.#next.sequence) return []
 
     const { deleted, prepared } = this.#counts
-    const note = deleted + prepared > 0 ? causeOf('OBJECTS_RESTORED', { deleted, prepared }) : null
-    return withCauses(result, [note, ...this.#warnings])
+    const notes = deleted + prepared > 0 ? [causeOf('OBJECTS_RESTORED', { deleted, prepared })] : []
+    return [...notes, ...this.#warnings]
   }
 
   /** Deletes what the interrupted stages have put. If that fails, it only warns, unless the objects would change a later stage. */
@@ -104,7 +145,7 @@ export class Restorer {
   /** Returns the cleanup that deletes only the puts of the stages without a release. Null if they create nothing under new names. */
   #cleanupOfPuts(): CleanupWork | null {
     const { containment } = this.#runtime
-    const stages = (this.#options.interruptions ?? [])
+    const stages = this.#runtime.options.interruptions
       .filter(({ sequence }) => sequence === this.#context.sequence)
       .flatMap(({ begun, next }) => begun.concat(next ?? []))
 
@@ -168,7 +209,7 @@ export class Restorer {
 
   /** Returns a prepare of only this set, with the lanes, credentials and headers of the stage that has prepared it. */
   #prepareOf({ set }: Repair): PrepareWork {
-    const earlier = this.#options.stages.slice(0, this.#context.sequence - 1)
+    const earlier = this.#runtime.options.stages.slice(0, this.#context.sequence - 1)
     const prepares = earlier.flatMap((work) => this.#runtime.effectsOf(work).prepares ?? [])
     const work = prepares.findLast((one) => setsIn(one).some((other) => haveOnePlace(set, other)))
     if (work === undefined) throw new IoError('BAD_WORK', `No earlier stage has prepared ${set.baseUris[0]}`)
@@ -178,9 +219,10 @@ export class Restorer {
   }
 
   /** Arms and runs lanes at once, and returns their result. Throws unless all operations succeed. */
-  async #run(setUp: (stage: LaneStage) => Promise<SetUp>, signal: AbortSignal): Promise<StageResult> {
-    const stage = new LaneStage(this.#context, this.#runtime)
-    const { run } = await stage.arm(() => setUp(stage))
+  async #run(setUp: (stage: LaneStage) => Promise<Run>, signal: AbortSignal): Promise<StageResult> {
+    await using stage = new LaneStage(this.#context, this.#runtime)
+    const run = await setUp(stage)
+    signal.throwIfAborted()
     const result = await run({ startAt: now(), signal })
 
     const reason = result.status === 'ok' ? result.errorSamples[0]?.message : result.reason
@@ -189,7 +231,7 @@ export class Restorer {
   }
 }
 
-async function setUpRepair(stage: LaneStage, work: PrepareWork, { own, variant }: Repair): Promise<SetUp> {
+async function setUpRepair(stage: LaneStage, work: PrepareWork, { own, variant }: Repair): Promise<Run> {
   await stage.connect(work, { createsBuckets: false })
   const cursors = surveyMemory(stage.remote === null ? 0 : own.count)
   const launched = await stage.launch(work, () => ({ variant, cursors, shares: [{ ...own, index: 0 }] }))

@@ -566,19 +566,20 @@ export interface ArmingOptions {
   readonly onAllListed?: () => void
 }
 
-/** A stage that is ready to start: its lanes are running, but no storage has been used yet, except to drop cached files. */
+/**
+ * Starts at `startAt` and runs to the end. It doesn't reject if the stage fails: then the result has the status `failed` and everything
+ * measured until then. After an abort signal it ends within a second, with the status `failed` and the code `CANCELLED`.
+ */
+export type Run = (options: RunOptions) => Promise<StageResult>
+
+/** A stage that waits at its gate: its lanes may be running, but no storage has been used yet, except to drop cached files. */
 export interface ArmedStage {
   /**
-   * Does what must wait until the stage before has ended on all agents, such as a listing. Without this call, `run` does that after
-   * `startAt`. False if the stage has failed; `run` then says why.
+   * Lets it do what must wait until the stage before has ended on all agents, such as a listing. Without this call, `run` begins with that.
+   * False if the stage has failed; `run` then says why.
    */
-  finishArming?(options: ArmingOptions): Promise<boolean>
-  /**
-   * Starts at `startAt` and runs to the end. It doesn't reject if the stage fails: then the result has the status `failed` and
-   * everything measured until then. After an abort signal it ends within a second, with the status `failed` and the code
-   * `CANCELLED`.
-   */
-  run(options: RunOptions): Promise<StageResult>
+  finishArming(options: ArmingOptions): Promise<boolean>
+  readonly run: Run
 }
 
 /** An iteration that ran before this process took the place of a lost one. */
@@ -621,7 +622,6 @@ export interface Resumption {
 
 export type RestoreStep = (signal: AbortSignal) => Promise<void>
 
-/** Runs the stages of one plan. Its lanes are kept from stage to stage. */
 /** Lock files and markers in one folder that an agent couldn't remove at the end of its plan. */
 export interface LeftFiles {
   readonly folder: string
@@ -629,6 +629,7 @@ export interface LeftFiles {
   readonly reason: string
 }
 
+/** Runs the stages of one plan. Its lanes are kept from stage to stage. */
 export interface Engine {
   /** Gets a stage ready, so that only its start is missing. It replaces a stage that was armed and not run. */
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>

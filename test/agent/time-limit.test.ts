@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { withTimeLimit } from '../../src/agent/time-limit.ts'
-import { now, sleep } from '../../src/io/mod.ts'
+import { Lease, now, sleep } from '../../src/io/mod.ts'
 import { resultSince, runStage } from '../../src/io/system/begin.ts'
 import type { ArmedStage } from '../../src/work/types.ts'
 
@@ -20,14 +20,15 @@ it('a listing that takes too long fails the stage', async () => {
         ),
     },
     20,
+    new Lease(),
   )
-  expect(await stage.finishArming?.({ signal })).toBe(false)
+  expect(await stage.finishArming({ signal })).toBe(false)
   expect(await stage.run({ signal, startAt: now() })).toMatchObject({ status: 'failed', code: 'STAGE_TIMED_OUT' })
 })
 
 it("the wait for other agents doesn't count", async () => {
-  const stage = withTimeLimit({ run }, 20)
-  expect(await stage.finishArming?.({ signal })).toBe(true)
+  const stage = withTimeLimit({ run, finishArming: async () => true }, 20, new Lease())
+  expect(await stage.finishArming({ signal })).toBe(true)
   await sleep(50)
   expect(await stage.run({ signal, startAt: now() })).toMatchObject({ status: 'ok' })
 })
@@ -38,5 +39,5 @@ it("a drop of caches after the listing doesn't count", async () => {
     await sleep(50)
     return !options.signal.aborted
   }
-  expect(await withTimeLimit({ run, finishArming }, 20).finishArming?.({ signal })).toBe(true)
+  expect(await withTimeLimit({ run, finishArming }, 20, new Lease()).finishArming({ signal })).toBe(true)
 })

@@ -68,21 +68,19 @@ import type { LookupWork } from '../../../work/kinds/lookup/data.ts'
 
 export const lookup: Runner<LookupWork> = {
   losses: () => [],
-  arm: ({ path, count }) => ({
-    run: (options) =>
-      runStage(options, async (startedAt) => {
-        const latency_ns: Record<string, number> = {}
-        let misses = 0
-        for (let done = 0; done < count; done++) {
-          const before = now()
-          if (!existsSync(path)) misses++
-          const ns = Math.round((now() - before) * 1e6)
-          latency_ns[ns] = (latency_ns[ns] ?? 0) + 1
-        }
-        const stats = [statsOfReported({ op: 'stat', count, bytes: 0, errors: 0, latency_ns })]
-        return withCauses({ ...resultSince(startedAt), stats, misses }, [causeOf('LOOKED_UP', { path })])
-      }),
-  }),
+  run: async ({ path, count }, { gate }) =>
+    await runStage(await gate.start(), async (startedAt) => {
+      const latency_ns: Record<string, number> = {}
+      let misses = 0
+      for (let done = 0; done < count; done++) {
+        const before = now()
+        if (!existsSync(path)) misses++
+        const ns = Math.round((now() - before) * 1e6)
+        latency_ns[ns] = (latency_ns[ns] ?? 0) + 1
+      }
+      const stats = [statsOfReported({ op: 'stat', count, bytes: 0, errors: 0, latency_ns })]
+      return withCauses({ ...resultSince(startedAt), stats, misses }, [causeOf('LOOKED_UP', { path })])
+    }),
 }`,
 }
 

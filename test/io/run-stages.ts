@@ -16,7 +16,7 @@ const results: StageResult[][] = []
 for (const work of given.works) {
   const armed = engines.map((engine, at) => engine.arm(work, agentOf(given.agents, at)))
   const stages = await Promise.all(armed)
-  await Promise.all(stages.map((stage) => stage.finishArming?.({ signal: AbortSignal.timeout(50_000) })))
+  await Promise.all(stages.map((stage) => stage.finishArming({ signal: AbortSignal.timeout(50_000) })))
   results.push(
     await Promise.all(stages.map((stage) => stage.run({ startAt: now(), signal: AbortSignal.timeout(50_000) }))),
   )

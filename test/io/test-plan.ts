@@ -138,7 +138,7 @@ class TestAgent implements Engine {
     return {
       finishArming: async (options) => {
         this.#releaseBefore(context)
-        return (await armed.finishArming?.(options)) ?? true
+        return await armed.finishArming(options)
       },
       run: async (options) => {
         this.#releaseBefore(context)

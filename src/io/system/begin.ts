@@ -3,7 +3,7 @@
 import { IoError } from '../../shared/io-errors.ts'
 import { OTHERS_BEGIN_MS } from '../../work/limits.ts'
 import { failResult, plainResult } from '../../work/results/result.ts'
-import type { RunOptions, StageResult } from '../../work/types.ts'
+import type { Run, RunOptions, StageResult } from '../../work/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { native } from '../system/native.ts'
 
@@ -57,6 +57,9 @@ export async function runStage(
   const { cause: _, ...measured } = result
   return failResult({ ...measured, status: 'ok' }, new IoError('CANCELLED', 'The stage was cancelled'))
 }
+
+/** Runs nothing, for an agent that has no work in a stage. */
+export const idle: Run = async ({ startAt }) => plainResult({ startedAt: startAt, endedAt: startAt })
 
 /** A successful result without measurements that ends now. */
 export function resultSince(startedAt: number): StageResult {

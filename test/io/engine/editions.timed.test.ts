@@ -44,7 +44,7 @@ function planOn(target: string, stages: readonly string[], more = '', endpoint: 
     if (work === undefined) throw new Error('The plan has no more stages')
     const place = { context: context({ sequence, ...settings.context }), containment }
     const armed = await engine.arm(work, place.context)
-    const stage = settings.commands === undefined ? armed : withCommands(armed, settings.commands, place)
+    const run = settings.commands === undefined ? armed.run : withCommands(armed.run, settings.commands, place)
 
     const stop = new AbortController()
     const editions: Edition[] = []
@@ -52,7 +52,7 @@ function planOn(target: string, stages: readonly string[], more = '', endpoint: 
       editions.push(edition)
       if (isWanted(edition.result)) stop.abort()
     }
-    const final = await stage.run({ startAt: now(), signal: stop.signal, onEdition })
+    const final = await run({ startAt: now(), signal: stop.signal, onEdition })
     const told: Row[] = editions.flatMap(({ samples }) => samples)
     return { final, editions: editions.map(({ result }) => withSamples(decodeResult(encodeResult(result)), told)) }
   }

@@ -52,7 +52,7 @@ describe('storage that misbehaves', () => {
     for (const name of ['a', 'b']) writeFileSync(`${folder}/data/${name}.bin`, name)
     const { signal } = new AbortController()
     const stage = await engine.arm(operations([op('get', `${base}*.bin`)], 200), context())
-    expect(await stage.finishArming?.({ signal })).toBe(true)
+    expect(await stage.finishArming({ signal })).toBe(true)
     unlinkSync(`${folder}/data/a.bin`)
 
     const ran = await stage.run({ startAt: now(), signal })

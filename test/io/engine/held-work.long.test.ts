@@ -22,7 +22,7 @@ it('a listing reads no folder until the lease is renewed', async () => {
   const { folder, lease, engine } = leasedEngine()
   const stage = await engine.arm(operations([op('get', `file://${folder}/*`)], 5, { opTimeoutMs: 1000 }), context())
   lease.renew(now())
-  const listed = stage.finishArming?.({ signal })
+  const listed = stage.finishArming({ signal })
   await sleep(3000)
 
   writeFileSync(`${folder}/late`, 'data')

@@ -79,13 +79,13 @@ it('a command waits for a load that starts after a listing', async () => {
   await runStage(engine, prepare([objectSet(base, { count: 5 })]))
   const armed = await engine.arm(execute([op('get', `${base}*`)], { rate: RATE, durationMs: 2000 }), context())
   const command = { name: 'x', atMs: 0, command: 'true', args: [], env: {}, timeoutMs: null }
-  const stage = withCommands(armed, [command], {
+  const run = withCommands(armed.run, [command], {
     context: context(),
     containment: { ...allowing(folder), allowExec: true },
   })
   const seconds: number[] = []
   const onProgress = (progress: StageProgress): void => void seconds.push(progress.seconds)
-  const { actions } = await stage.run({ startAt: now(), signal: new AbortController().signal, onProgress })
+  const { actions } = await run({ startAt: now(), signal: new AbortController().signal, onProgress })
   expect([seconds[0], actions?.[0]?.exitCode]).toEqual([0, 0])
   expect(actions?.[0]?.atMs).toBeGreaterThanOrEqual(Math.floor(1000 * (seconds[1] ?? 0)) - 50)
 })

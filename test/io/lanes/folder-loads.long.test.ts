@@ -49,7 +49,7 @@ function startAgents(more: Partial<Containment> = { isDefault: true }) {
       engines.map((engine, at) => engine.arm(at === 0 ? work : ofSecond, agentOf(AGENTS, at, { sequence }))),
     )
     const { signal } = new AbortController()
-    await Promise.all(stages.map((stage) => stage.finishArming?.({ signal })))
+    await Promise.all(stages.map((stage) => stage.finishArming({ signal })))
     const results = await Promise.all(stages.map((stage) => stage.run({ startAt: now(), signal })))
 
     const failure = results.find(({ reason }) => reason)

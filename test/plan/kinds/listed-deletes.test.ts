@@ -20,7 +20,7 @@ it('agents divide the objects that they list in the same place, and not those in
   const { signal } = new AbortController()
   const arming = startEngines(allowing(root), names).map(async (engine, at) => {
     const armed = await engine.arm(planned?.workFor(names[at] ?? '', names) ?? expect.unreachable(), agentOf(names, at))
-    await armed.finishArming?.({ signal })
+    await armed.finishArming({ signal })
     return armed
   })
   // Agents wait until all have listed.

@@ -1,6 +1,5 @@
 /** What all stages on lanes do: they check their folders, set up their lanes, and start them together. */
 
-import { IoError } from '../../../shared/io-errors.ts'
 import { kindOf, localPath } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { getsFillers } from '../../../work/lanes/fillers.ts'
@@ -17,7 +16,7 @@ import { loadNamesOf } from '../../../work/lanes/stage-loads.ts'
 import { threadsFor } from '../../../work/lanes/thread-count.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
-import type { ArmingOptions, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import type { Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { lanesOf } from '../../lanes/assignments.ts'
 import { boardBytes, CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
 import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
@@ -26,7 +25,6 @@ import { ringsOf } from '../../lanes/rings.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
 import { fuseFoldersOf } from '../../stores/mounted-buckets.ts'
 import { connectionWarnings, RemoteProbe, type RemoteSettings, settingsFor } from '../../stores/remote.ts'
-import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../system/containment.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
@@ -34,7 +32,7 @@ import { Scope } from '../../system/disposables.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { addressBytesMax, openFilesMax } from '../../system/open-files.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
-import type { Armed, PlanRuntime, Runner } from '../plan/runtime.ts'
+import type { PlanRuntime, Runner } from '../plan/runtime.ts'
 import { beforeLoad, withAmendedEditions } from '../running/editor.ts'
 import { checkMounted } from '../targets/missing-mounts.ts'
 import { LaneWatch, type WatchRules } from './lane-watch.ts'
@@ -47,14 +45,11 @@ export const onLanes = {
   losses: () => [],
 } satisfies Partial<Runner<LaneWork>>
 
-/** How to run the lanes, or first what is left for `finishArming`. */
-export type SetUp = Armed['run'] | { finish(options: ArmingOptions): Promise<Armed['run']> }
-
 let nextJob = 1
 
 /**
  * Takes one stage that runs on lanes through the steps that all such stages share: checks its folders, launches its lanes, and watches them
- * until they end.
+ * until they end. Hold it with `await using`, which ends lanes that haven't started.
  */
 export class LaneStage {
   readonly context: StageContext
@@ -75,47 +70,19 @@ export class LaneStage {
     this.containment = runtime.containment
   }
 
-  /**
-   * Calls `setUp`, which gets the lanes ready, and returns the armed stage. If `setUp` or a later step throws, the result of the stage says
-   * why.
-   */
-  async arm(setUp: () => Promise<SetUp>): Promise<Required<Omit<Armed, 'shorten'>>> {
-    let hasFailed = false
-    const fail = (error: unknown): Armed['run'] => {
-      hasFailed = true
-      return () => Promise.reject(error)
-    }
-    let next = await setUp().catch(fail)
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#launched?.cancel()
+  }
 
-    const finishArming = async (options: ArmingOptions): Promise<boolean> => {
-      if ('finish' in next) next = await next.finish(options).catch(fail)
-      return !hasFailed
-    }
-    const perform = async (options: RunOptions): Promise<StageResult> => {
-      if (!('finish' in next)) return await next(options)
-      // Nobody has called `finishArming`, so the load starts late.
-      options.onDelayed?.()
-      await announceStart(options)
-      await finishArming(options)
-      return await perform({ ...options, startAt: now(), onStarted: () => {} })
-    }
-    const disarm = async (): Promise<void> => await this.#launched?.cancel()
-    const run = async (options: RunOptions): Promise<StageResult> => {
-      options.draft?.show(beforeLoad)
-      let result: StageResult
-      try {
-        options.signal.throwIfAborted()
-        result = await perform(options)
-      } catch (error) {
-        await disarm()
-        const reason = options.signal.aborted
-          ? new IoError('CANCELLED', 'The stage was cancelled before it started')
-          : error
-        result = failedNow(reason, options.startAt)
-      }
-      return withCauses(result, [(await this.runtime.opLog?.flush()) ?? null])
-    }
-    return { disarm, finishArming, run }
+  /** Call it with the options of the start. Until `watch`, editions then say that nothing was done. Throws if the stage was cancelled. */
+  begin({ draft, signal }: RunOptions): void {
+    draft?.show(beforeLoad)
+    signal.throwIfAborted()
+  }
+
+  /** Waits until the operation log has the rows of the lanes, and returns the stage's result, with a warning if the log lacks some. */
+  async end(result: StageResult): Promise<StageResult> {
+    return withCauses(result, [(await this.runtime.opLog?.flush()) ?? null])
   }
 
   /** Checks that the folders of the work are allowed, and finds their devices or credentials. Throws IoError. */

@@ -2,8 +2,9 @@
 
 import { withSoFar } from '../../../work/results/editions.ts'
 import { type Action, quoteOf, type TimedCommand } from '../../../work/timed-command.ts'
-import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import type { Containment, Run, RunOptions, StageContext } from '../../../work/types.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { Scope } from '../../system/disposables.ts'
 import { withAmendedEditions, withEditions } from '../running/editor.ts'
 import { runCommand, type UsersHost } from './run-command.ts'
 
@@ -111,15 +112,15 @@ export function runAtOnce(command: TimedCommand, options: Omit<ActionOptions, 's
  * commands that have begun have ended. A process that replaces a lost one skips the commands whose time has passed.
  */
 export function withCommands(
-  stage: ArmedStage,
+  work: Run,
   commands: readonly TimedCommand[],
   place: Pick<ActionOptions, 'context' | 'containment'>,
-): ArmedStage {
+): Run {
   const { lateByMs = 0 } = place.context
   // The former process may have run the others, and a fault must not happen twice.
   const due = commands.filter(({ atMs }) => place.context.lateByMs === undefined || atMs > lateByMs)
-  const run = async (options: RunOptions): Promise<StageResult> => {
-    const ended = new AbortController()
+  const run: Run = async (options) => {
+    using working = new Scope()
     const start = new LoadStart(Number.POSITIVE_INFINITY)
     const onStarted = (at: number): void => {
       start.started(at)
@@ -130,7 +131,7 @@ export function withCommands(
       options.onProgress?.(progress)
     }
     const onDelayed = (): void => onProgress(NOT_BEGUN)
-    const timing = { start, ended: ended.signal, signal: options.signal }
+    const timing = { start, ended: working.signal, signal: options.signal }
 
     const running = new Map<TimedCommand, Pick<Action, 'name' | 'atMs'>>()
     const finished: Action[] = []
@@ -150,11 +151,10 @@ export function withCommands(
     const inner = withAmendedEditions(options, (soFar) =>
       withSoFar({ ...soFar, actions: [...finished] }, { commands: [...running.values()] }),
     )
-    const result = await stage
-      .run({ ...inner, onStarted, onProgress, onDelayed, hasFaults: () => true })
-      .finally(() => ended.abort())
+    const result = await work({ ...inner, onStarted, onProgress, onDelayed, hasFaults: () => true })
+    working.end()
     inner.draft?.show(() => withSoFar(result, { isOver: true }))
     return { ...result, actions: await actions }
   }
-  return { run: (options) => withEditions(options, run) }
+  return (options) => withEditions(options, run)
 }

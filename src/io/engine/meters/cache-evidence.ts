@@ -6,7 +6,7 @@ import { isBlockDevice, resolvePath } from '../../../shared/system/paths.ts'
 import { transferOf } from '../../../work/operations.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { REACHED_MIN } from '../../../work/results/evidence.ts'
-import type { CacheEvidence, RunOptions, StageResult } from '../../../work/types.ts'
+import type { CacheEvidence, Run, RunOptions, StageResult } from '../../../work/types.ts'
 import { type Mount, mountOf } from '../../stores/mounts.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
@@ -80,7 +80,7 @@ export function watchCacheEvidence(load: LoadPath, mounts: MissingMounts): Cache
 export async function armCacheEvidence(
   path: LoadPath,
   mounts: MissingMounts,
-): Promise<(options: RunOptions, load: (options: RunOptions) => Promise<StageResult>) => Promise<StageResult>> {
+): Promise<(options: RunOptions, load: Run) => Promise<StageResult>> {
   const isAnswering = await untilAnswering(path.uris, SEARCH_MS).then(
     () => true,
     () => false,

@@ -10,11 +10,11 @@ import { effectsOf } from '../../../work/kinds/effects.ts'
 import { type Claim, type Owners, Ownership } from '../../../work/objects/ownership.ts'
 import type { Removed } from '../../../work/results/result.ts'
 import type {
-  ArmedStage,
   CleanupWork,
   Containment,
   PastStage,
   StageContext,
+  StageResult,
   StageWork,
   StoreOptions,
 } from '../../../work/types.ts'
@@ -25,7 +25,10 @@ import { checkLoss, type Loss } from '../../system/containment.ts'
 import type { Lease } from '../../system/lease.ts'
 import type { Channel } from '../channel/channel.ts'
 import { Handover } from '../channel/handover.ts'
+import { watchResultFolders } from '../meters/devices.ts'
+import type { Gate } from '../running/gate.ts'
 import { Markers } from '../same-storage/markers.ts'
+import { targetsOfGroups } from '../targets/group-targets.ts'
 import { KnownMounts } from '../targets/known-mounts.ts'
 import type { LockRules } from '../targets/lock-rules.ts'
 import { Locks } from '../targets/locks.ts'
@@ -33,17 +36,21 @@ import { MissingMounts } from '../targets/missing-mounts.ts'
 import { PlanDevices } from '../targets/plan-devices.ts'
 import { Retention } from '../targets/retention.ts'
 import { SignedFiles } from '../targets/signed-files.ts'
+import { TargetLog } from '../targets/target-log.ts'
 import { newPool } from '../tasks/run-task.ts'
 import { Attendance } from './attendance.ts'
 import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
 import { KeptListings } from './kept-listings.ts'
 import { StageVariants } from './stage-variants.ts'
 
-export interface Armed extends ArmedStage {
-  /** Frees what the stage has set up. Called instead of `run` if the members change or the plan ends first. */
-  disarm?(): Promise<void>
-  /** Gets ready for the result of `Runner.timeLeft` instead. Default: the stage is disarmed, and armed with that work. */
-  shorten?(work: StageWork): Promise<ArmedStage>
+/** What a kind gets to run a stage. */
+export interface Stage<Work extends StageWork = StageWork> {
+  /** With only the agents that work. */
+  readonly context: StageContext
+  readonly runtime: PlanRuntime
+  /** The objects at the start of the stage. */
+  readonly inventory: Inventory
+  readonly gate: Gate<Work>
 }
 
 export interface Runner<Work extends StageWork = StageWork> extends LockRules<Work> {
@@ -78,7 +85,10 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   needs?(work: Work, context: StageContext, runtime: PlanRuntime): readonly Need[]
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
   takeUp?(work: Work, lateByMs: number): Work | null
-  /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */
+  /**
+   * The work of an agent that has missed the common start, which `run` then gets as `Start.shortened`. Null if too little is left; `work`
+   * itself, the default, if it has no duration.
+   */
   timeLeft?(work: Work, missedMs: number): Work | null
   /**
    * Returns how long after the stage's start its load begins, ms. See `Engine.loadAfterMs`; the other agents' states have arrived.
@@ -92,8 +102,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
    * stage is refused if one of its places isn't mounted.
    */
   beforeMounts?(work: Work, isUnmounted: (uri: string) => boolean, runtime: PlanRuntime): StageWork
-  /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
-  arm(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Armed | Promise<Armed>
+  /** Gets ready, waits at `stage.gate`, and does this agent's share of the work. An error that it throws fails the stage. */
+  run(work: Work, stage: Stage<Work>): Promise<StageResult>
 }
 
 /** Folders, and the settings that reach them. */
@@ -152,11 +162,15 @@ export interface EngineOptions extends InventoryOptions {
 export class PlanRuntime {
   /** The places that this node may use, and whether it may destroy foreign data there. */
   readonly containment: Containment
+  readonly options: EngineOptions
   readonly endpoint: string | null
   readonly channel: Channel
   readonly handover: Handover
   readonly lease: Lease
   readonly knownMounts: KnownMounts
+  readonly targetLog: TargetLog
+  /** They stand in for the targets of a plan that names none. */
+  readonly targetsOfGroups: readonly string[]
   readonly opLog: OpLog | null
   readonly logFile: LogFile
   readonly runnerOf: (work: StageWork) => Runner
@@ -188,6 +202,7 @@ export class PlanRuntime {
   readonly states = new Map<unknown, KindState>()
   /** What the plan's stages own, without repetitions. */
   readonly #claims = new Map<string, Claim>()
+  readonly #markResultFolders: (result: StageResult) => StageResult
 
   constructor(
     containment: Containment,
@@ -197,10 +212,14 @@ export class PlanRuntime {
     handedOver: readonly Topic[],
   ) {
     this.containment = containment
+    this.options = options
     this.endpoint = options.endpoint
     this.channel = options.channel
     this.handover = new Handover(this.channel, { now, sleep }, handedOver)
     this.knownMounts = new KnownMounts(this.channel, undefined, options.mayBeReplaced)
+    this.targetLog = new TargetLog(this.mounts, this.knownMounts)
+    this.targetsOfGroups = targetsOfGroups(options.works)
+    this.#markResultFolders = watchResultFolders(options.resultFolders)
     this.devices = new PlanDevices(containment, this.channel)
     this.variants = new StageVariants(this.channel.id)
     this.inventory = new InventoryKeeper(this, options)
@@ -236,6 +255,16 @@ export class PlanRuntime {
   claim(work: StageWork): void {
     const claim = this.effectsOf(work).owns
     if (claim !== undefined) this.#claims.set(JSON.stringify(claim), claim)
+  }
+
+  /** Adds this host's raw devices and mounts to a result, and what it knows about its result folders and its locks. */
+  withHostFacts(result: StageResult, { isFinal }: { readonly isFinal: boolean }): StageResult {
+    return {
+      ...this.#markResultFolders(result),
+      ...this.devices.forResult(),
+      ...this.knownMounts.forResult(isFinal),
+      ...(this.locks.wasExposed && { wasExposed: true }),
+    }
   }
 
   /** Returns the plan's only instance of this class, and creates it at the first call. */

@@ -2,7 +2,7 @@
 
 import { EDITION_MS } from '../../../work/limits.ts'
 import { type Draft, type Edition, editionOf, withSoFar } from '../../../work/results/editions.ts'
-import type { RunOptions, StageResult } from '../../../work/types.ts'
+import type { Run, RunOptions, StageResult } from '../../../work/types.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 
@@ -15,10 +15,7 @@ const URGENT_GAP_MS = 200
  * Runs a stage, and publishes its results so far (editions) every second until it ends. `run` gets options with a `draft`, to which it
  * shows those results. If calls are nested, the outermost one publishes.
  */
-export async function withEditions(
-  options: RunOptions,
-  run: (options: RunOptions) => Promise<StageResult>,
-): Promise<StageResult> {
+export async function withEditions(options: RunOptions, run: Run): Promise<StageResult> {
   const { onEdition, draft, startAt, signal } = options
   if (onEdition === undefined || draft !== undefined) return await run(options)
 

@@ -3,7 +3,7 @@
 import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
 import { EMPTY_SAMPLE, movedRow } from '../../../work/results/rows.ts'
 import type { Span } from '../../../work/results/spans.ts'
-import type { ArmedStage, StageResult } from '../../../work/types.ts'
+import type { Run, StageResult } from '../../../work/types.ts'
 import { withAmendedEditions } from './editor.ts'
 
 /** A shorter load would measure little more than its own start, ms. */
@@ -27,28 +27,26 @@ export function forTimeLeft<Work extends { readonly durationMs: number; readonly
  * Wraps a stage that this agent starts `lateByMs` late, so that the times in its progress, samples and result count from the stage's common
  * start.
  */
-export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
-  return {
-    run: async (options) => {
-      const { onSample } = options
-      const second = Math.round(lateByMs) / 1000
-      const result = await stage.run({
-        ...withAmendedEditions(options, (soFar) => movedResult(soFar, lateByMs)),
-        onStarted: (at) => options.onStarted?.(at - lateByMs),
-        onSample: onSample && ((row) => onSample(movedRow(row, second))),
-        onProgress: ({ seconds, done, row, ...progress }) => {
-          const moved = seconds === 0 ? 0 : seconds + lateByMs / 1000
-          // The whole stage lasts for the time before this process, and its own `seconds / done`.
-          options.onProgress?.({
-            ...progress,
-            seconds: moved,
-            row: row && movedRow(row, second),
-            done: done && moved / (lateByMs / 1000 + seconds / done),
-          })
-        },
-      })
-      return movedResult(result, lateByMs)
-    },
+export function onStageClock(run: Run, lateByMs: number): Run {
+  return async (options) => {
+    const { onSample } = options
+    const second = Math.round(lateByMs) / 1000
+    const result = await run({
+      ...withAmendedEditions(options, (soFar) => movedResult(soFar, lateByMs)),
+      onStarted: (at) => options.onStarted?.(at - lateByMs),
+      onSample: onSample && ((row) => onSample(movedRow(row, second))),
+      onProgress: ({ seconds, done, row, ...progress }) => {
+        const moved = seconds === 0 ? 0 : seconds + lateByMs / 1000
+        // The whole stage lasts for the time before this process, and its own `seconds / done`.
+        options.onProgress?.({
+          ...progress,
+          seconds: moved,
+          row: row && movedRow(row, second),
+          done: done && moved / (lateByMs / 1000 + seconds / done),
+        })
+      },
+    })
+    return movedResult(result, lateByMs)
   }
 }
 

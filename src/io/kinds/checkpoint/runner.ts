@@ -2,10 +2,9 @@
 
 import type { CheckpointStageWork } from '../../../work/kinds/checkpoint/effects.ts'
 import type { StageContext } from '../../../work/types.ts'
-import { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { wantedFolder } from '../../engine/targets/lock-rules.ts'
-import { armWorkload, workload } from '../execute/runner.ts'
+import { runWorkload, workload } from '../execute/runner.ts'
 import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
 
 /** Remembers the checkpoints whose parts a former process of this agent has written. */
@@ -37,11 +36,11 @@ export const checkpoint: Runner<CheckpointStageWork> = {
     const saved = runtime.stateOf(SavedCheckpoints).contexts.get(sequence - (work.checkpoint.stagesAgo ?? 0))
     return saved === undefined ? [] : needsOfCheckpoint(work, work.checkpoint, saved)
   },
-  arm: (work, context, runtime, inventory) =>
-    armWorkload(work, new LaneStage(context, runtime), inventory, async () => ({
-      ...(await scriptOfCheckpoint(work, work.checkpoint, context, runtime.attendance)),
-      variant: variantOf(work, context, runtime),
-    })),
+  async run(work, stage) {
+    const { context, runtime } = stage
+    const script = await scriptOfCheckpoint(work, work.checkpoint, context, runtime.attendance)
+    return await runWorkload(work, stage, { ...script, variant: variantOf(work, context, runtime) })
+  },
 }
 
 /**

@@ -6,15 +6,17 @@ import { leftoversOf } from '../../../work/inventory/leftovers.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { withCauses } from '../../../work/results/causes.ts'
 import { asMadeUp, withRemoved } from '../../../work/results/result.ts'
-import type { CleanupWork, StageResult } from '../../../work/types.ts'
-import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
+import type { CleanupWork, Run, StageResult } from '../../../work/types.ts'
+import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
-import type { Armed, RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
+import type { RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
+import { failedAtGate } from '../../engine/running/gate.ts'
 import { locksOfObjects } from '../../engine/targets/lock-rules.ts'
 import { areFew } from '../../engine/tasks/few-objects.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
-import { failedNow } from '../../system/begin.ts'
+import { announceStart } from '../../system/begin.ts'
+import { now } from '../../system/clock.ts'
 import { checkAllowed, narrowed } from '../../system/containment.ts'
 import { checkFormerMounts } from './former-mounts.ts'
 import { untilListingsAreFresh } from './fresh-listings.ts'
@@ -36,63 +38,62 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
       what: `The cleanup deletes the data set in ${uri}, which this plan doesn't create`,
     })),
   locks: (work, context) => locksOfObjects(work, context, false),
-  async arm(work, context, runtime, inventory) {
-    try {
-      await checkFormerMounts(work, context, runtime)
-    } catch (error) {
-      return { run: () => Promise.resolve(failedNow(error)) }
-    }
-
+  async run(work, { context, runtime, inventory, gate }) {
+    await checkFormerMounts(work, context, runtime)
     const own =
       work.dataSets === undefined ? work : { ...work, dataSets: await runtime.locks.ownDataSets(work, context) }
-    const stage = new LaneStage(context, runtime)
-    const { disarm, run } = await stage.arm(() => setUp(stage, own, inventory))
+    await using stage = new LaneStage(context, runtime)
+    // If the lanes can't run, the other kinds still delete their data.
+    const runLanes = await setUp(stage, own, inventory).catch(
+      (error): Run =>
+        () =>
+          Promise.reject(error),
+    )
     const untilFree = await runtime.locks.guard(work, context)
-    return {
-      disarm,
-      async run(options) {
-        try {
-          await untilFree(options.signal)
-        } catch (error) {
-          // After a cancellation, the stage itself says so.
-          if (!options.signal.aborted) return await disarm().then(() => failedNow(error))
-        }
-        const lags = await untilListingsAreFresh({ work: own, context, runtime, inventory, signal: options.signal })
-        const dataSets = await lookForDataSets(own, runtime, options.signal)
-        // They come first, so that the lanes find the target empty and can remove it.
-        const removed = await Promise.all(
-          [...runtime.states.values()].flatMap((state) => state.remove?.(options.signal, context) ?? []),
-        )
-        const { leftBehind } = work
-        if (leftBehind !== undefined) {
-          const cleaning = { work, agent: context.agent, runtime, signal: options.signal }
-          for (const remove of removers) removed.push(await remove(leftBehind, cleaning))
-        }
 
-        const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
-        const cleaned = complete(await run(withAmendedEditions(options, complete)))
-        const result = withCauses(cleaned, [...lags, ...dataSets, runFoundBy(work, cleaned)])
-        return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)
-      },
+    const options = await gate.start()
+    const { signal } = options
+    await untilFree(signal).catch((error) => signal.aborted || Promise.reject(error))
+    const lags = await untilListingsAreFresh({ work: own, context, runtime, inventory, signal })
+    const dataSets = await lookForDataSets(own, runtime, signal)
+    // They come first, so that the lanes find the target empty and can remove it.
+    const removed = await Promise.all(
+      [...runtime.states.values()].flatMap((state) => state.remove?.(signal, context) ?? []),
+    )
+    if (work.leftBehind !== undefined) {
+      const cleaning = { work, agent: context.agent, runtime, signal }
+      for (const remove of removers) removed.push(await remove(work.leftBehind, cleaning))
     }
+
+    const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
+    const ofLanes = await runLanes(withAmendedEditions(options, complete)).catch((error) => failedAtGate(error, gate))
+    const cleaned = complete(await stage.end(ofLanes))
+    const result = withCauses(cleaned, [...lags, ...dataSets, runFoundBy(work, cleaned)])
+    return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)
   },
 })
 
 /** The check of the puts needs the reports of the stage before, and the lanes' thread. So the lanes are then only launched after it. */
-async function setUp(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<SetUp> {
+async function setUp(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Run> {
   const check = CleanupCheck.of(stage, work, inventory)
   if (check === null) return await setUpLanes(stage, work, inventory)
 
   const putWriters = [...new Set(storedPutsIn(inventory).flatMap(({ agents }) => agents))]
   await confine(stage, work)
-  return { finish: ({ signal }) => launchLanes(stage, { ...work, putWriters }, inventory, check, signal) }
+  return async (options) => {
+    stage.begin(options)
+    options.onDelayed?.()
+    await announceStart(options)
+    const run = await launchLanes(stage, { ...work, putWriters }, inventory, check, options.signal)
+    return await run({ ...options, startAt: now(), onStarted: () => {} })
+  }
 }
 
 /**
  * Gets the lanes of a cleanup ready, and returns the function that runs them. It changes `stage.containment`, so that they can only delete
  * in the plan's own places. Throws IoError if a place isn't allowed.
  */
-export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
+export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Run> {
   await confine(stage, work)
   return await launchLanes(stage, work, inventory, null, stage.runtime.closing)
 }
@@ -114,7 +115,7 @@ async function launchLanes(
   inventory: Inventory,
   check: CleanupCheck | null,
   signal: AbortSignal,
-): Promise<Armed['run']> {
+): Promise<Run> {
   const { context, runtime } = stage
   const leftovers = areFew(inventory, work)
     ? leftoversOf(inventory, work, context)
@@ -128,6 +129,7 @@ async function launchLanes(
 
   const { count } = preparedShareOf(work, launched.job)
   return async (options) => {
+    stage.begin(options)
     const result = await stage.watch(launched, options, {
       // The number of puts and of kept objects is only known when their listings have ended.
       done: () => (work.putUris.length > 0 || work.dataSets !== undefined ? null : objectsDone(launched.boards, count)),

@@ -13,13 +13,13 @@ import { mayFill } from '../../../work/safeguards.ts'
 import type { Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { writerNumber } from '../../../work/writers.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import type { PlanRuntime, Runner, Stage } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
 import { ifAnswering } from '../../system/answering.ts'
-import { failedNow, runStage } from '../../system/begin.ts'
+import { runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { closing } from '../../system/disposables.ts'
 import type { Access, Outcome } from './access/access.ts'
@@ -42,7 +42,7 @@ export const consistency: Runner<ConsistencyWork> = {
   timeLeft: forTimeLeft,
   recall: ({ work, context }, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   noteInterrupted: (work, context, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
-  arm: (work, context, runtime) => runtime.stateOf(ConsistencyStages).arm(work, context),
+  run: (work, stage) => stage.runtime.stateOf(ConsistencyStages).run(work, stage),
 }
 
 /** The rounds write files of a few KiB, and delete them again. This is enough for all that exist at one time. */
@@ -75,28 +75,18 @@ class ConsistencyStages {
     this.#removable.set(runOf(attemptOf(context)?.id ?? this.#runtime.channel.id, context.sequence), work)
   }
 
-  async arm(work: ConsistencyWork, context: StageContext): Promise<Armed> {
-    const { channel } = this.#runtime
+  async run(work: ConsistencyWork, { context, runtime, gate }: Stage<ConsistencyWork>): Promise<StageResult> {
+    const { channel } = runtime
     const run = runOf(channel.id, context.sequence)
-    using opening = new DisposableStack()
-    let accesses: Access[]
-    let warnings: readonly AgentCause[]
-    try {
-      if (context.lateByMs === undefined)
-        await ifAnswering(work.bases, () => checkRoomForRounds(work, this.#runtime.containment))
-      warnings = await connectionWarnings(work.bases, this.#runtime, work.store)
-      accesses = await openEndpoints({ ...work, folder: folderOf(run) }, this.#runtime, opening)
-    } catch (error) {
-      return { run: async ({ startAt }) => failedNow(error, startAt) }
-    }
+    if (context.lateByMs === undefined)
+      await ifAnswering(work.bases, () => checkRoomForRounds(work, runtime.containment))
+    const warnings = await connectionWarnings(work.bases, runtime, work.store)
+    using held = new DisposableStack()
+    const accesses = await openEndpoints({ ...work, folder: folderOf(run) }, runtime, held)
+
     const endpoints = accesses.map(({ endpoint }) => endpoint)
     const fault = work.refusesOneMount ? await faultOfSharedMount(endpoints, run, context, channel) : null
-    if (fault !== null) {
-      return {
-        run: async ({ startAt }) =>
-          failedNow(new IoError('ONE_MOUNT_ONLY', `The check was refused: ${fault}`), startAt),
-      }
-    }
+    if (fault !== null) throw new IoError('ONE_MOUNT_ONLY', `The check was refused: ${fault}`)
 
     const peers = new Peers({
       channel,
@@ -108,17 +98,14 @@ class ConsistencyStages {
       soon: setImmediate,
       accesses,
     })
-    opening.use(closing(peers.asking))
-    const held = opening.move()
-    const close = (): void => held.dispose()
-    const running = { work, context, run, accesses, peers, warnings }
-    return {
-      disarm: async () => close(),
-      run: (options) => runStage(options, (startedAt) => this.#run(running, options, startedAt)).finally(close),
-    }
+    held.use(closing(peers.asking))
+
+    const options = await gate.start()
+    const running = { work: options.shortened ?? work, context, run, accesses, peers, warnings }
+    return await runStage(options, (startedAt) => this.#play(running, options, startedAt))
   }
 
-  async #run(
+  async #play(
     { work, context, run, accesses, peers, warnings }: Running,
     options: RunOptions,
     startedAt: number,

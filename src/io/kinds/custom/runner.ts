@@ -9,9 +9,9 @@ export const custom: Runner<CustomWork> = {
   losses: () => [],
   // The command may be the one that mounts the volume.
   mountWaitMs: () => null,
-  arm(work, context, { containment, harmless }) {
+  async run(work, { context, runtime, gate }) {
     // A command may mount or copy data, so later stages are checked again.
-    harmless.clear()
-    return { run: (options) => runCommand(work, context, containment, options) }
+    runtime.harmless.clear()
+    return await runCommand(work, context, runtime.containment, await gate.start())
   },
 }

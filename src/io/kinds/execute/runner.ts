@@ -1,26 +1,38 @@
 /**
  * The runner of workloads: operations that lanes choose, and those of a log or a script.
  *
- * A stage goes through four files. `workload.ts` finds what it works on, `arming.ts` does all that precedes the lanes, `launched-load.ts`
- * launches and runs them, and `load-result.ts` completes their result.
+ * `runWorkload` has the steps of a stage. `workload.ts` finds what it works on, `arming.ts` gets its objects ready, `launched-load.ts`
+ * launches and runs the lanes, and `load-result.ts` completes their result.
  */
 
 import { takesAway } from '../../../work/inventory/choices.ts'
-import type { Inventory } from '../../../work/inventory/inventory.ts'
+import { laneGroups } from '../../../work/lanes/lane-plan.ts'
 import { namesFolders } from '../../../work/objects/folder-paths.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
-import type { ExecuteWork } from '../../../work/types.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import { plainResult } from '../../../work/results/result.ts'
+import type { ExecuteWork, RunOptions, StageResult } from '../../../work/types.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
-import type { Armed, Runner } from '../../engine/plan/runtime.ts'
+import type { Runner, Stage } from '../../engine/plan/runtime.ts'
+import { failedAtGate } from '../../engine/running/gate.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import type { Scripted } from '../../engine/scripts/scripts.ts'
 import { locksOfWorkload } from '../../engine/targets/lock-rules.ts'
 import { checkLanes } from '../../lanes/lane-limit.ts'
+import { announceStart } from '../../system/begin.ts'
+import { now, sleep } from '../../system/clock.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
-import { WorkloadArming } from './arming.ts'
+import { armObjects, checkPutsOfIdle } from './arming.ts'
+import { launchLoad } from './launched-load.ts'
 import { lossesOfWorkload } from './losses.ts'
+import { MissedObjects } from './missed-objects.ts'
 import { checkDeviceOps } from './on-devices.ts'
 import { checkOps, needsObjectStorage } from './possible-ops.ts'
+import { withVersionsBounded } from './versions.ts'
+import { dropCached, openWorkload, type Workload } from './workload.ts'
+
+/** After a pause, lanes learn of their start this long before it, ms. */
+const START_AHEAD_MS = 50
 
 export const workload: Runner<ExecuteWork> = {
   ...onLanes,
@@ -58,7 +70,7 @@ export const workload: Runner<ExecuteWork> = {
     const { durationMs } = work
     return durationMs === null ? work : forTimeLeft({ ...work, durationMs }, missedMs)
   },
-  arm: (work, context, runtime, inventory) => armWorkload(work, new LaneStage(context, runtime), inventory),
+  run: (work, stage) => runWorkload(work, stage),
 }
 
 /** Tells whether a workload has a given number or order of operations. */
@@ -67,22 +79,74 @@ function hasFixedCourse({ opsMax, versionedOpsMax, loggedOps, isEpoch, pace }: E
   return isCounted || loggedOps != null || isEpoch === true || pace !== undefined
 }
 
-/**
- * Gets a workload ready to start: it finds its objects, connects to the storage and launches the lanes. `script`: for a kind that chooses
- * all operations before the start.
- */
-export async function armWorkload(
-  work: ExecuteWork,
-  stage: LaneStage,
-  inventory: Inventory,
-  script?: () => Promise<Scripted>,
-): Promise<Armed> {
-  const arming = new WorkloadArming(stage, work, inventory)
-  const armed = await stage.arm(async () => arming.setUp(await script?.()))
+/** Runs a stage whose work is a workload. `script`: for a kind that has chosen all operations before the start. */
+export async function runWorkload(
+  planned: ExecuteWork,
+  stage: Stage<ExecuteWork>,
+  script?: Scripted,
+): Promise<StageResult> {
+  const { context, runtime, inventory, gate } = stage
+  await using lanes = new LaneStage(context, runtime)
+  const missed = new MissedObjects(lanes, planned, inventory)
 
-  const shorten = async (left: ExecuteWork): Promise<Armed> => {
-    const relaunch = arming.shorten(left)
-    return arming.withFindings(relaunch === null ? armed : await stage.arm(relaunch))
+  // The result names lost and damaged objects, also if the stage fails before its load because they are gone.
+  const result = await armAndRun({ planned, lanes, missed, script }, stage).catch((error) => failedAtGate(error, gate))
+  return missed.addTo(await lanes.end(result), await gate.start())
+}
+
+interface Parts {
+  readonly planned: ExecuteWork
+  readonly lanes: LaneStage
+  readonly missed: MissedObjects
+  readonly script: Scripted | undefined
+}
+
+async function armAndRun({ planned, lanes, missed, script }: Parts, stage: Stage<ExecuteWork>): Promise<StageResult> {
+  const { context, runtime, inventory, gate } = stage
+  const bounded = withVersionsBounded(planned, runtime.retention)
+  if (bounded.warmupMs < planned.warmupMs) lanes.warnings.push(causeOf('VERSIONS_PREVENT_WARMUP', {}))
+
+  // A replay on a path looks at its files, which other agents may write until the stage before has ended.
+  const signal = planned.loggedOps?.directUnit === undefined ? runtime.closing : (await gate.released()).signal
+  const opened = await openWorkload(bounded, { stage: lanes, inventory, script, signal })
+  const { work } = opened
+  const cached = opened.kind === 'script' ? opened.script.cached : []
+  if (work.dropsCache === true && cached.length > 0) await dropCached(cached, work, lanes, signal)
+
+  const startsTogether = context.agents.length === 1 || inventory.late.length === 0
+  const arming = { work, stage: lanes, gate, missed, startsTogether }
+  // All ops of the workload may be for other agents.
+  if (laneGroups(work, context).length === 0) {
+    if (opened.kind === 'objects') await checkPutsOfIdle({ ...arming, resolved: opened.resolved })
+    const startedAt = await announceStart(await untilDue(opened, lanes, await gate.start()))
+    return withCauses(plainResult({ startedAt, endedAt: startedAt }), lanes.warnings)
   }
-  return { ...arming.withFindings(armed), shorten }
+
+  let listings = opened.kind === 'devices' ? opened.devices.listings : []
+  if (opened.kind === 'objects') listings = await armObjects({ ...arming, resolved: opened.resolved })
+  let load = await launchLoad(opened, listings, lanes)
+
+  const options = await gate.start()
+  // The lanes that wait have the times of the whole load.
+  if (options.shortened !== undefined) {
+    const { durationMs, warmupMs } = options.shortened
+    const shorter = withVersionsBounded({ ...work, durationMs, warmupMs }, runtime.retention)
+    await load.launched.cancel()
+    load = await launchLoad({ ...opened, work: shorter }, listings, lanes)
+  }
+  return await load.run(await untilDue(opened, lanes, options), missed)
+}
+
+/** A script may have to wait for its time. The previous start was the same on all agents, so this one is too. */
+async function untilDue(opened: Workload, lanes: LaneStage, options: RunOptions): Promise<RunOptions> {
+  const { runtime } = lanes
+  lanes.begin(options)
+  const everyMs = opened.kind === 'script' ? (opened.script.everyMs ?? 0) : 0
+  const startAt = everyMs === 0 ? options.startAt : Math.max(options.startAt, runtime.lastStart + everyMs)
+  runtime.lastStart = startAt
+  if (startAt === options.startAt) return options
+
+  options.onDelayed?.()
+  await sleep(startAt - START_AHEAD_MS - now(), options.signal)
+  return { ...options, startAt }
 }

@@ -4,14 +4,13 @@ import { orElse } from '../../../shared/io-errors.ts'
 import { writes } from '../../../work/kinds/fio/job-file.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
-import type { FioWork, StageResult } from '../../../work/types.ts'
+import type { FioWork, Run, StageContext, StageResult } from '../../../work/types.ts'
 import { dropCache } from '../../engine/arming/drop-cache.ts'
 import { devicesOf } from '../../engine/meters/devices.ts'
 import { HostMeter } from '../../engine/meters/host.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
-import type { Runner } from '../../engine/plan/runtime.ts'
+import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
-import { failedNow } from '../../system/begin.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
 import { forTimeLeft } from './job-clock.ts'
@@ -69,66 +68,63 @@ export const fio: Runner<FioWork> = {
   takeUp: (work, lateByMs) => (work.phase === 'run' ? forTimeLeft(work, lateByMs) : null),
   timeLeft: (work, missedMs) =>
     work.phase === 'run' && forTimeLeft(work, 0) !== null ? forTimeLeft(work, missedMs) : work,
-  async arm(work, context, runtime, inventory) {
+  async run(work, { context, runtime, gate }) {
     const jobs = runtime.stateOf(FioStages)
     if (work.phase === 'layout') {
       // The stage itself reports a job that is wrong.
       runtime.mounts.look(orElse(() => placesOf(placeJob(work, context, runtime.containment)), []))
-      return { run: (options) => jobs.layOut(work, context, options) }
+      return await jobs.layOut(work, context, await gate.start())
     }
-    let lost: AbortSignal
-    let warning: AgentCause | null = null
-    try {
-      // The fio that `recall` has started has the job's whole time.
-      if ((context.lateByMs ?? 0) > 0) await jobs.startAgain(work, context, runtime.closing)
-      lost = await jobs.holdOn(context)
-      if (work.dropsCache === true) {
-        const watch = jobs.watchOf(runtime.closing)
-        warning = await whileWorking(
-          'Dropping cached files',
-          watch,
-          () => 0,
-          (signal) => dropCache(jobs.files, signal),
-        )
-      }
-    } catch (error) {
-      return { run: async ({ startAt }) => failedNow(error, startAt) }
+
+    let run = await armJob(work, context, runtime)
+    const options = await gate.start()
+    // The fio that waits has the job's whole time.
+    if (options.shortened !== undefined) {
+      await jobs.startAgain(options.shortened, context, runtime.closing)
+      run = await armJob(options.shortened, context, runtime)
     }
-    const devices = jobs.places === null ? null : devicesOf(jobs.places)
-    const evidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
-    const isDropped = work.dropsCache === true && warning?.code !== 'CACHE_NOT_DROPPED'
-    const addTouches = jobs.job ? await watchSections(jobs.job, isDropped) : (result: StageResult) => result
-    const { pid } = jobs
-    const host = new HostMeter({ devices })
-    const startMeters = (): (() => Partial<StageResult>) => {
-      const traffic = measureTraffic(devices, { child: pid })
-      const cpu = measureCpu()
-      const room = measureRoom()
-      return () => ({ ...traffic(), cpu: { host: cpu().host, process: null }, room: room() })
-    }
-    return {
-      async shorten(left: FioWork) {
-        await jobs.startAgain(left, context, runtime.closing)
-        return await fio.arm(left, context, runtime, inventory)
-      },
-      async run(options) {
-        const inner = withAmendedEditions(options, (soFar) => {
-          // The evidence reads fio's own report, which is too large to be sent each second.
-          const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
-          return withCauses(addTouches(result), [warning])
-        })
-        const ran = await jobs.run(
-          { ...inner, signal: AbortSignal.any([options.signal, lost]) },
-          startMeters,
-          host,
-          context,
-        )
-        const result = withCauses(addTouches(lost.aborted ? failResult(ran, lost.reason) : ran), [warning])
-        const complete = (await evidence?.finish(result)) ?? result
-        // Only now, so that no meter counts these looks at the files.
-        await jobs.recordEnd(complete.status === 'ok')
-        return complete
-      },
-    }
+    return await run(options)
   },
+}
+
+/** Gets the job that was laid out ready, with the meters around it, and returns the function that runs it. */
+async function armJob(work: FioWork, context: StageContext, runtime: PlanRuntime): Promise<Run> {
+  const jobs = runtime.stateOf(FioStages)
+  // The fio that `recall` has started has the job's whole time.
+  if ((context.lateByMs ?? 0) > 0) await jobs.startAgain(work, context, runtime.closing)
+  const lost = await jobs.holdOn(context)
+
+  const drop = (signal: AbortSignal): Promise<AgentCause | null> => dropCache(jobs.files, signal)
+  const dropsCache = work.dropsCache === true
+  const warning = dropsCache
+    ? await whileWorking('Dropping cached files', jobs.watchOf(runtime.closing), () => 0, drop)
+    : null
+
+  const devices = jobs.places === null ? null : devicesOf(jobs.places)
+  const evidence = jobs.job && watchJob(jobs.job, dropsCache, runtime.mounts)
+  const isDropped = dropsCache && warning?.code !== 'CACHE_NOT_DROPPED'
+  const addTouches = jobs.job ? await watchSections(jobs.job, isDropped) : (result: StageResult) => result
+  const { pid } = jobs
+  const host = new HostMeter({ devices })
+  const startMeters = (): (() => Partial<StageResult>) => {
+    const traffic = measureTraffic(devices, { child: pid })
+    const cpu = measureCpu()
+    const room = measureRoom()
+    return () => ({ ...traffic(), cpu: { host: cpu().host, process: null }, room: room() })
+  }
+
+  return async (options) => {
+    const inner = withAmendedEditions(options, (soFar) => {
+      // The evidence reads fio's own report, which is too large to be sent each second.
+      const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
+      return withCauses(addTouches(result), [warning])
+    })
+    const signal = AbortSignal.any([options.signal, lost])
+    const ran = await jobs.run({ ...inner, signal }, startMeters, host, context)
+    const result = withCauses(addTouches(lost.aborted ? failResult(ran, lost.reason) : ran), [warning])
+    const complete = (await evidence?.finish(result)) ?? result
+    // Only now, so that no meter counts these looks at the files.
+    await jobs.recordEnd(complete.status === 'ok')
+    return complete
+  }
 }

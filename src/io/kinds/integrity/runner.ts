@@ -24,16 +24,16 @@ import { writerName, writerNumber } from '../../../work/writers.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
 import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import type { PlanRuntime, Runner, Stage } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS, beforeLoad, withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
 import { ifAnswering, whileMoving } from '../../system/answering.ts'
-import { failedNow, resultSince, runStage } from '../../system/begin.ts'
+import { resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
-import { Scope } from '../../system/disposables.ts'
+import { closing, Scope } from '../../system/disposables.ts'
 import { onAnyEndpoint, openPlace, type Place } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type PastLoad } from './audit-stage.ts'
@@ -76,7 +76,7 @@ export const integrity: Runner<IntegrityWork> = {
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
   ahead: async (work, runtime) => runtime.stateOf(IntegrityStages).expect(work),
-  arm: (work, context, runtime) => runtime.stateOf(IntegrityStages).arm(work, context),
+  run: (work, stage) => stage.runtime.stateOf(IntegrityStages).run(work, stage),
 }
 
 /** Throws IoError NO_SPACE unless the hot and the cold objects of this host's agents fit. */
@@ -145,25 +145,18 @@ class IntegrityStages {
     return await create(running, former)
   }
 
-  async arm(work: IntegrityWork, context: StageContext): Promise<Armed> {
+  async run(work: IntegrityWork, { context, runtime, gate }: Stage): Promise<StageResult> {
     const loadSequence = work.phase === 'load' ? context.sequence : context.sequence - 1
     const run = runOf(this.#channel.id, loadSequence)
-    let place: Place
-    let held: Held | null | undefined
     if (context.lateByMs !== undefined) this.recall(work, context)
-    try {
-      if (context.lateByMs === undefined)
-        await ifAnswering(work.bases, () => checkRoomForLoad(work, context, this.#runtime.containment))
-      held = await this.#hold(work, context)
-      if (held === null)
-        return {
-          run: (options) =>
-            runStage(options, async (at) => withCauses(resultSince(at), [causeOf('NO_ROOM_FOR_WRITER', {})])),
-        }
-      place = await this.#open(work, work.phase === 'load' ? work.concurrency : auditLanes(work))
-    } catch (error) {
-      return { run: async ({ startAt }) => failedNow(error, startAt) }
+    else await ifAnswering(work.bases, () => checkRoomForLoad(work, context, runtime.containment))
+
+    const held = await this.#hold(work, context)
+    if (held === null) {
+      const noRoom = causeOf('NO_ROOM_FOR_WRITER', {})
+      return await runStage(await gate.start(), async (startedAt) => withCauses(resultSince(startedAt), [noRoom]))
     }
+    using place = closing(await this.#open(work, work.phase === 'load' ? work.concurrency : auditLanes(work)))
     const path = {
       uris: work.bases.map(withoutDeviceSlash),
       reads: 'direct',
@@ -172,34 +165,20 @@ class IntegrityStages {
         { isDirect: work.bases.every((base) => base.startsWith('direct://')), sync: work.syncs ? 'each' : 'never' },
       ],
     } as const
-    const watched = work.phase === 'load' ? await armCacheEvidence(path, this.#runtime.mounts) : null
-    const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
-      const unchecked = await connectionWarnings(work.bases, this.#runtime, work.store)
+    const watched = work.phase === 'load' ? await armCacheEvidence(path, runtime.mounts) : null
+
+    const options = await gate.start()
+    if (work.phase === 'load') options.onDelayed?.()
+    return await runStage(options, async (startedAt) => {
+      const unchecked = await connectionWarnings(work.bases, runtime, work.store)
+      const cached = causeOf('READS_CACHED', { uri: work.bases.join(', ') })
       const warned = (result: StageResult): StageResult =>
-        withCauses(result, [
-          ...unchecked,
-          place.isCached() ? causeOf('READS_CACHED', { uri: work.bases.join(', ') }) : null,
-        ])
-      const running = {
-        work,
-        context,
-        run,
-        place,
-        startedAt,
-        options: withAmendedEditions(options, warned),
-        held: held ?? undefined,
-      }
+        withCauses(result, [...unchecked, place.isCached() ? cached : null])
+      const running = { work, context, run, place, startedAt, held, options: withAmendedEditions(options, warned) }
       if (watched === null) return warned(await this.#audit(running))
 
       return warned(await watched(running.options, (inner) => this.#load({ ...running, options: inner })))
-    }
-    return {
-      disarm: async () => place.close(),
-      run: (options) => {
-        if (work.phase === 'load') options.onDelayed?.()
-        return runStage(options, (startedAt) => perform(options, startedAt)).finally(place.close)
-      },
-    }
+    })
   }
 
   #open(work: IntegrityWork, lanes: number): Promise<Place> {
@@ -238,7 +217,7 @@ class IntegrityStages {
       keepTelling(this.#channel, running.context, options.startAt, () => own)(own)
       return { ...resultSince(options.startAt), seconds: 0, ledgers: [own] }
     }
-    return onStageClock({ run }, missedMs).run({ ...running.options, startAt: now() })
+    return onStageClock(run, missedMs)({ ...running.options, startAt: now() })
   }
 
   /** `hasMissedStart`: it enters the running load as a successor does, but stays the same writer. */

@@ -13,6 +13,7 @@ import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import type { Writes } from '../../engine/arming/space-watch.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
+import { hold } from '../../engine/running/gate.ts'
 import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts'
 import { locksOfObjects } from '../../engine/targets/lock-rules.ts'
 import { inOwnThread } from '../../engine/tasks/run-task.ts'
@@ -36,50 +37,51 @@ export const prepare: Runner<PrepareWork> = {
     if (work.sharing !== 'isolated' || isFinished || later.some((one) => runtime.effectsOf(one).cleans)) return
 
     const alone = { ...context, agents: [context.agent], agentIndex: 0 }
-    const armed = await prepare.arm(work, alone, runtime, await runtime.inventory.before(context))
+    const inventory = await runtime.inventory.before(context)
+    const armed = await hold<PrepareWork>((gate) => prepare.run(work, { context: alone, runtime, inventory, gate }))
     const { status, reason } = await armed.run({ startAt: now(), signal: runtime.closing })
     if (status !== 'ok') throw new IoError('PREPARE_INCOMPLETE', `Cannot finish ${context.stage} first: ${reason}`)
     runtime.inventory.noteMadeUp(context)
   },
-  arm(planned, context, runtime, inventory) {
+  async run(planned, { context, runtime, inventory, gate }) {
     const { makeUp } = context
     const work = { ...planned, forceOverwrite: mustOverwrite(inventory, planned) && makeUp?.hadFinished !== true }
-    const stage = new LaneStage(context, runtime)
-    return stage.arm(async () => {
-      await stage.connect(work, { createsBuckets: true })
-      const variant = work.forceOverwrite ? runtime.variants.of(context) : 0
-      const shares = sharesToCreate(inventory, work, context)
-      const count = objectsIn(shares)
-      if (makeUp !== undefined && count > 0) await checkOneStorage(inventory, work, context, runtime)
+    await using stage = new LaneStage(context, runtime)
+    await stage.connect(work, { createsBuckets: true })
+    const variant = work.forceOverwrite ? runtime.variants.of(context) : 0
+    const shares = sharesToCreate(inventory, work, context)
+    const count = objectsIn(shares)
+    if (makeUp !== undefined && count > 0) await checkOneStorage(inventory, work, context, runtime)
 
-      const addTouches = watchPrepared(work, collectionsIn(work, context), shares)
-      const cursors = surveyMemory(stage.remote === null ? 0 : count)
-      const keptCounts = newKeptCounts(setsIn(work).length)
-      const syncsFiles = needsFileSyncs(work)
-      const writesInOrder = await mustWriteInOrder(work, shares, stage)
-      if (count > 0) await stage.expect(writesOf(work, context))
-      const launched = await stage.launch(work, () => ({
-        variant,
-        cursors,
-        shares,
-        keptCounts,
-        syncsFiles,
-        writesInOrder,
-      }))
-      const done = progressOfPrepare(launched.boards, collectionsIn(work, context), shares, keptCounts)
-      const complete = (result: StageResult): StageResult => {
-        const { created, existed } = result.objects
-        return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
-      }
-      return async (options) => {
-        const written = complete(await stage.watch(launched, withAmendedEditions(options, complete), { done }))
-        const result = syncsFiles ? written : await syncPrepared(written, work, runtime, options)
-        // This gives the storage time to show new objects, and isn't included in the results.
-        if (result.status === 'ok' && result.objects.created > 0)
-          await sleep(work.postDelayMs, options.signal).catch(() => {})
-        return makeUp === undefined ? withKept(result, keptCounts) : asMadeUp(result, makeUp, reachedBy(work, makeUp))
-      }
-    })
+    const addTouches = watchPrepared(work, collectionsIn(work, context), shares)
+    const cursors = surveyMemory(stage.remote === null ? 0 : count)
+    const keptCounts = newKeptCounts(setsIn(work).length)
+    const syncsFiles = needsFileSyncs(work)
+    const writesInOrder = await mustWriteInOrder(work, shares, stage)
+    if (count > 0) await stage.expect(writesOf(work, context))
+    const launched = await stage.launch(work, () => ({
+      variant,
+      cursors,
+      shares,
+      keptCounts,
+      syncsFiles,
+      writesInOrder,
+    }))
+    const done = progressOfPrepare(launched.boards, collectionsIn(work, context), shares, keptCounts)
+    const complete = (result: StageResult): StageResult => {
+      const { created, existed } = result.objects
+      return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
+    }
+
+    const options = await gate.start()
+    stage.begin(options)
+    const written = complete(await stage.watch(launched, withAmendedEditions(options, complete), { done }))
+    const result = syncsFiles ? written : await syncPrepared(written, work, runtime, options)
+    // This gives the storage time to show new objects, and isn't included in the results.
+    if (result.status === 'ok' && result.objects.created > 0)
+      await sleep(work.postDelayMs, options.signal).catch(() => {})
+    const own = makeUp === undefined ? withKept(result, keptCounts) : asMadeUp(result, makeUp, reachedBy(work, makeUp))
+    return await stage.end(own)
   },
 }
 

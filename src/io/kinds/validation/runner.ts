@@ -44,9 +44,10 @@ export const validation: Runner<ValidationWork> = {
     if (ownResult()?.diagnostics?.some(({ code }) => code === 'PROBE_LEFT')) runtime.locks.forgo()
     else await runtime.locks.resume(work, context, runtime.closing)
   },
-  arm: (work, context, runtime) => ({
-    run: (options) => runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal)),
-  }),
+  async run(work, { context, runtime, gate }) {
+    const options = await gate.start()
+    return await runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal))
+  },
 }
 
 /** Returns a validation without these places, and without the stages that use them. Those stages check them before their first write. */

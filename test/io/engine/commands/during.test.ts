@@ -20,7 +20,11 @@ it('a command is not early if the load starts late, or if its first report is sl
   // It is still running when the report comes.
   const command = { name: 'x', atMs: 20, command: 'sleep', args: ['0.3'], env: {}, timeoutMs: null }
   const place = { context: context(), containment: { ...allowing(tempFolder()), allowExec: true } }
-  const { actions } = await withCommands({ run }, [command], place).run({
+  const { actions } = await withCommands(
+    run,
+    [command],
+    place,
+  )({
     startAt: now(),
     signal: new AbortController().signal,
   })

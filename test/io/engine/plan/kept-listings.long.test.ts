@@ -48,11 +48,11 @@ function planOf(target: string, containment: Containment, stages: StageWork[], c
   return async (sequence, more = {}, armsTwice = false) => {
     const arm = () =>
       engine.arm(stages[sequence - 1] as StageWork, agentOf(['a', 'b'], 0, { sequence, working: 1, ...more }))
-    if (armsTwice) await (await arm()).finishArming?.({ signal })
+    if (armsTwice) await (await arm()).finishArming({ signal })
 
     const counts = [0]
     const stage = await arm()
-    await stage.finishArming?.({ signal, onListed: (count) => counts.push(count) })
+    await stage.finishArming({ signal, onListed: (count) => counts.push(count) })
     return { ...(await stage.run({ startAt: now(), signal })), listed: Math.max(...counts) }
   }
 }
@@ -148,7 +148,7 @@ it.each(SERVICES)('on %s, a listing outlasts throttling and brings the sizes', a
   const stage = await newEngine().arm(epoch(op('read', `${base}old/*`)), context())
   refuseMost(bucket)
 
-  expect(await stage.finishArming?.({ signal })).toBe(true)
+  expect(await stage.finishArming({ signal })).toBe(true)
   expect([bucket.listed, bucket.asked.look]).toEqual([2500, 0])
 })
 
@@ -158,7 +158,7 @@ it('tells how far it is, and stops when it is cancelled', async () => {
   bucket.hold = () => (bucket.listed > 0 ? new Promise(() => {}) : undefined)
 
   const stop = new AbortController()
-  expect(await stage.finishArming?.({ signal: stop.signal, onListed: (count) => stop.abort(count) })).toBe(false)
+  expect(await stage.finishArming({ signal: stop.signal, onListed: (count) => stop.abort(count) })).toBe(false)
   expect(stop.signal.reason).toBe(1000)
   expect(await stage.run({ startAt: now(), signal: stop.signal })).toMatchObject({ code: 'CANCELLED' })
 })

@@ -75,9 +75,9 @@ it("a workload goes on for the time that is left, with new names and on the stag
     timeoutMs: null,
   }))
   const containment = { ...allowing(dir), allowExec: true }
-  const stage = withCommands(await engine.arm(work, context), commands, { context, containment })
+  const run = withCommands((await engine.arm(work, context)).run, commands, { context, containment })
   const startAt = now()
-  const result = await stage.run({ startAt, signal: new AbortController().signal })
+  const result = await run({ startAt, signal: new AbortController().signal })
   expect(result).toMatchObject({ status: 'ok', lateByMs: 58_800, warmup: { ops: 0 }, actions: [{ name: 'at-58900' }] })
   expect(result.startedAt).toBeLessThan(startAt - 30_000)
   expect(result.actions?.[0]?.atMs).toBeGreaterThanOrEqual(58_900)
