@@ -38,7 +38,7 @@ import { jsonIn } from '../shared/json-in.ts'
 import { atMost } from '../shared/system/at-most.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import type { CommandNews } from '../work/timed-command.ts'
-import type { Containment, LeftFiles } from '../work/types.ts'
+import type { LeftFiles } from '../work/types.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
@@ -50,21 +50,16 @@ import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
 import { watchLosses } from './editions/lost-members.ts'
 import { firstWitnesses } from './editions/witnesses.ts'
 import type { BeforeReady, Observer } from './observer.ts'
+import type { NodeRules } from './open-plan.ts'
 import { OwnFaults } from './own-faults.ts'
 import { OwnStages } from './own-stages.ts'
 
 /** An agent whose lock files stay waits this long for a client to ask, ms. */
 const ASKED_MS = 10_000
 
-export interface AgentOptions {
+export interface AgentOptions extends NodeRules {
   readonly mesh: Mesh
   readonly runId: string
-  /** The places that this node may use, and whether it may run commands. */
-  readonly containment: Containment
-  /** SHA-256 of the plan for which the user has started this node; null if there is none. */
-  readonly ownPlan: string | null
-  /** The endpoint for S3 targets that name no host. Null: take it from the environment. */
-  readonly endpoint: string | null
   /** Parent of the result folders. */
   readonly out: string
   /** The same for a command that has started this node on its own machine, because it writes there during the stages. */
@@ -119,15 +114,18 @@ export function startAgent(options: AgentOptions): Agent {
   }
   mesh.posts.onPost((from, text) => work?.hear(from, jsonIn(text)))
   mesh.editions.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
-  const runtimeFor = (start: StartDecision): AgentRuntime => {
-    const wasMember = work?.planId === start.plan.uid
-    const { runId, containment, ownPlan, endpoint, out, parentOut } = options
-    const self = { peer: mesh.peerId, name: mesh.name }
-    const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
-    const sharesHost = (peer: PeerId) => mesh.sharesHost(peer)
-    const peers = { wires, versionOf, sharesHost, offsetMs: () => mesh.status().clock?.offsetMs ?? 0 }
-    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, out, parentOut, start, wasMember, ...peers })
-  }
+  const runtimeFor = (start: StartDecision): AgentRuntime =>
+    new AgentRuntime({
+      ...options,
+      start,
+      wires,
+      self: { peer: mesh.peerId, name: mesh.name },
+      resultFolders: [options.out, options.parentOut].flatMap((out) => out ?? []),
+      wasMember: work?.planId === start.plan.uid,
+      versionOf: (peer) => mesh.peers().find(({ peerId }) => peerId === peer)?.version,
+      sharesHost: (peer) => mesh.sharesHost(peer),
+      offsetMs: () => mesh.status().clock?.offsetMs ?? 0,
+    })
   /** The runtime that was prepared for the proposed plan, if any. */
   const takeProposed = (): AgentRuntime | null => {
     const runtime = proposed
@@ -260,7 +258,7 @@ class PlanWork {
 
   async #open(): Promise<Journal> {
     const { out, runId, observers } = this.#options
-    const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
+    const outline = (await this.#runtime.outline()) ?? NO_OUTLINE
     observers.outline(this.#start.plan, outline)
     const journal = await Journal.open({ out, runId, start: this.#start, outline })
     this.#recorder.keepEditions(journal.folder.dir, this.exchange.editions, this.#start.spec)

@@ -15,8 +15,8 @@ export interface Wires {
   send(peer: PeerId, text: string): void
   /** To all, by gossip. */
   spread(data: unknown): void
-  /** True for a member that nobody should wait for. Default: none is. */
-  isLost?(member: Pick<Member, 'peer' | 'name'>): boolean
+  /** True for a member that nobody should wait for. */
+  isLost(member: Pick<Member, 'peer' | 'name'>): boolean
 }
 
 const envelopeSchema = z.object({
@@ -47,7 +47,7 @@ export class ChannelEnd {
   /** Gets every state that is news to this agent, including its own. Those that arrive together come in one turn of the event loop. */
   onPost: (post: Post) => void = () => {}
   readonly #uid: string
-  readonly #wires: Wires | undefined
+  readonly #wires: Wires
   readonly #lines = new Map<PeerId, MemberTraffic>()
   readonly #self: PeerId
   readonly #gathered: Post[] = []
@@ -55,16 +55,16 @@ export class ChannelEnd {
   /** The final reports of the last barrier, not decoded. An edition would look like a stage that was finished. */
   #reports: readonly string[] = []
 
-  constructor({ plan: { uid }, members }: StartDecision, self: PeerId, wires?: Wires) {
+  constructor({ plan: { uid }, members }: StartDecision, self: PeerId, wires: Wires) {
     this.#uid = uid
     this.#wires = wires
     this.#self = self
     this.admit(members)
     this.channel = new Channel({
       id: uid,
-      publish: (post) => wires?.spread({ uid, post }),
+      publish: (post) => wires.spread({ uid, post }),
       send: (post, to) => this.#send(post, to),
-      isLost: (agent) => [...this.#lines].some(([peer, { name }]) => name === agent && wires?.isLost?.({ peer, name })),
+      isLost: (agent) => [...this.#lines].some(([peer, { name }]) => name === agent && wires.isLost({ peer, name })),
       record: (post) => this.#gather(post),
       lastResults: () => this.#reports.flatMap((payload) => ifReadable(decodeReport, payload)?.result ?? []),
     })
@@ -93,7 +93,7 @@ export class ChannelEnd {
     for (const [peer, line] of this.#lines) {
       if (to?.includes(line.name) === false) continue
       const content = key === null ? { post } : { packed: line.packer.pack(key, post) }
-      this.#wires?.send(peer, JSON.stringify({ uid, ...content }))
+      this.#wires.send(peer, JSON.stringify({ uid, ...content }))
     }
   }
 

@@ -1,6 +1,6 @@
 /** A helper has one report of its stage. So what it does in a make-up is added to the result of its own share, also in its editions. */
 
-import { someOf } from '../barrier/mod.ts'
+import { isFinal, type Member, type StageReport, someOf } from '../barrier/mod.ts'
 import { beforeLoad, now, onStageClock, withAmendedEditions, withEditions } from '../io/mod.ts'
 import { joinPasses } from '../results/reports/passes.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
@@ -8,7 +8,27 @@ import { failedStage, sumOf } from '../results/reports/stage-result.ts'
 import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import { causeOf, withCauses } from '../work/results/causes.ts'
-import type { ArmedStage, Run, RunOptions, StageResult } from '../work/types.ts'
+import type { ArmedStage, Run, RunOptions, StageContext, StageResult } from '../work/types.ts'
+
+/**
+ * Returns the context in which a helper does its part of the lost shares. `roster`: the members at the plan's start. `keptReports`: see
+ * `PlanCourse`.
+ */
+export function makeUpContext(
+  context: StageContext,
+  { lost, helpers: named }: { readonly lost: readonly string[]; readonly helpers: readonly Member[] },
+  roster: readonly Member[],
+  keptReports: readonly StageReport[],
+): StageContext {
+  const finished = keptReports.filter((one) => one.sequence === context.sequence && isFinal(one) && one.status === 'ok')
+  const hadFinished = lost.every((agent) => finished.some(({ name }) => name === agent))
+
+  const began = context.agents
+  const helpers = began.filter((agent) => named.some(({ name }) => name === agent))
+  const gone = roster.flatMap(({ name }) => (lost.includes(name) || !began.includes(name) ? name : []))
+  const heirOf = gone.filter((_, at) => helpers[at % helpers.length] === context.agent)
+  return { ...context, gone, heirOf, makeUp: { began, lost, helpers, hadFinished } }
+}
 
 /**
  * Returns a function that runs `arming`, in which this agent finishes the work of the `lost` agents. Its progress and result include

@@ -160,7 +160,7 @@ async function faultsIn(runtime: AgentRuntime, flags: Partial<FaultFlags>): Prom
 
   const { members } = runtime.start
   // Without a readable plan, the first stage fails.
-  const outline = (await runtime.outline(members)) ?? { stages: [] }
+  const outline = (await runtime.outline()) ?? { stages: [] }
   const agents = members.map(({ name }) => name)
   return readFaults(flags, outline, agents)
 }

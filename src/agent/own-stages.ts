@@ -224,26 +224,25 @@ export class OwnStages {
   ): Promise<ReportContent> {
     const { plan, sequence, makeUp } = event
     const { mesh, exchange, recorder } = this.#options
-    const warmupSeconds = this.#runtime.warmupSeconds(sequence)
+    const { warmupSeconds = 0, expectedSeconds = null } = this.#runtime.planned(sequence) ?? {}
     // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
     const onProgress = (progress: StageProgress): void => {
       mesh.working(plan, sequence)
-      void warmupSeconds.then((seconds) => recorder.hold.progressed(sequence, progress, seconds))
+      recorder.hold.progressed(sequence, progress, warmupSeconds)
       this.#tell(sequence, progress)
     }
     const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }
-    const keepsSamples = await this.#runtime.keepsSamples()
-    const plannedSeconds = await this.#runtime.plannedSeconds(sequence)
     const { start, fault, printed } = await this.#untilStart(stage)
 
     const reportOf = await this.#reporter(sequence, start)
     if (fault !== null) return { ...reportOf(failedStage(fault, now()), this.#outages.take()), printed }
 
+    const keepsSamples = this.#runtime.plan?.keptIntervalMs !== undefined
     const file = keepsSamples && makeUp === undefined ? this.#sampleFile(sequence) : undefined
     const measured = await runFrom(start, stage, {
       onSample: file && ((sample) => this.#keepSample(file, sample)),
       onStarted: (at) => {
-        this.#loadEndsAt = plannedSeconds === null ? null : at + 1000 * plannedSeconds
+        this.#loadEndsAt = expectedSeconds === null ? null : at + 1000 * expectedSeconds
         if (makeUp === undefined) this.#logStarted(sequence, at, start.offsetMs)
       },
       onEdition: (edition: Edition) =>
@@ -255,7 +254,7 @@ export class OwnStages {
         ),
     })
     const result = withCauses(measured, unwrittenFiles(file))
-    const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
+    const load = this.#runtime.course.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
     return amend({ ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) })
   }
 
@@ -287,11 +286,11 @@ export class OwnStages {
     const { mesh } = this.#options
     // The core assumes 0 if it has no measurement. Only on the leader is that exact.
     const isOffsetUnknown = offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
-    const names = await this.#runtime.submitterCommands(sequence)
+    const names = this.#runtime.submitterCommands(sequence)
     const faults = await this.#options.faults.asked()
 
     return (result, outages) => {
-      const skipped = this.#runtime.reasonToSkip(sequence)
+      const skipped = this.#runtime.course.reasonToSkip(sequence)
       return {
         result,
         offsetMs,
@@ -300,7 +299,7 @@ export class OwnStages {
         ...(isOffsetUnknown ? { isOffsetUnknown } : {}),
         about: ownAbout(),
         skipped,
-        ioRate: this.#runtime.searchedRate(sequence),
+        ioRate: this.#runtime.course.searchedRate(sequence),
         outages: outages.length > 0 ? outages : undefined,
         ...faults,
         commands: names.length > 0 && skipped === undefined ? this.commands.known(sequence, names) : undefined,
@@ -416,7 +415,7 @@ export class OwnStages {
 
   /** Waits for the commands that the submitter runs during the stage. */
   async #outcomes(sequence: number, { status }: StageResult, signal: AbortSignal): Promise<ToldAction[]> {
-    const names = await this.#runtime.submitterCommands(sequence)
+    const names = this.#runtime.submitterCommands(sequence)
     const { optional, barrier } = this.#start.spec.stages[sequence - 1] ?? {}
     // A failure that excludes this agent or aborts the plan is reported at once.
     if (status === 'ok' || optional || barrier?.policy === 'best_effort') {

@@ -30,8 +30,8 @@ export async function runFrom(
   const { sequence, members } = stage.event
   try {
     // The submitter's commands count from the load, and the first regular report comes too late for a command at 0 s.
-    const hasCommands = (await runtime.submitterCommands(sequence)).length > 0
-    const tellsStart = hasCommands && (await runtime.waitsUntilArmed(sequence)) && !(await runtime.isDelayed(sequence))
+    const hasCommands = runtime.submitterCommands(sequence).length > 0
+    const tellsStart = hasCommands && runtime.waitsUntilArmed(sequence) && !runtime.planned(sequence)?.isDelayed
 
     const armed = await unlessAborted(signal, runtime.arm(sequence, members, start.lateByMs))
     return await armed.run({

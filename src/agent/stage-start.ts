@@ -57,22 +57,22 @@ export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
   runtime.arm(event.sequence, event.members).catch(() => {})
   const announced = await announcedStart(stage)
   // A stage has only one common start, and a make-up comes after it.
-  if (event.makeUp === undefined && (await runtime.waitsUntilArmed(event.sequence))) {
+  if (event.makeUp === undefined && runtime.waitsUntilArmed(event.sequence)) {
     const common = await commonStart(stage)
-    return common === null ? announced : await withMiss(stage, common)
+    return common === null ? announced : withMiss(stage, common)
   }
 
   // Without a measured offset, a start that has passed may only show that the clocks differ.
   const isCompared = announced.offsetMs !== 0 || stage.mesh.status().clock?.offsetMs === 0
-  return isCompared ? await withMiss(stage, announced) : announced
+  return isCompared ? withMiss(stage, announced) : announced
 }
 
-async function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Promise<Start> {
+function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Start {
   const crowdedMs = mesh.crowdedMs()
   const lateMs = now() - start.startAt - crowdedMs
   if (lateMs <= IN_TIME_MS || event.members.length === 1) return start
 
-  const loadMs = 1000 * ((await runtime.plannedSeconds(event.sequence)) ?? 0)
+  const loadMs = 1000 * (runtime.planned(event.sequence)?.expectedSeconds ?? 0)
   // A short load would have no time left, and fio would have to start again.
   if (loadMs < BUSY_MS && lateMs <= BUSY_MS) return start
   return { ...start, isMissed: true, excusedMs: crowdedMs + Math.min(BUSY_MS, BUSY_SHARE * loadMs) }
@@ -102,7 +102,7 @@ async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): 
 async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
   const { event, runtime } = stage
   const { sequence, members, offsetMs, offsetErrorMs } = event
-  if (await runtime.waitsUntilArmed(sequence)) {
+  if (runtime.waitsUntilArmed(sequence)) {
     // The others may have listed for an hour, or still be listing. Only the leader knows when their load begins.
     const common = await commonStart(stage, 0)
     if (common === null) return { startAt: now(), offsetMs, offsetErrorMs, lateByMs: 0 }

@@ -4,11 +4,12 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
+import type { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import type { Member, ReleaseDecision, StartDecision } from '../../src/barrier/mod.ts'
 import { resolveContainment } from '../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
 import { ownVersion } from '../../src/shared/system/version.ts'
+import { createTestRuntime } from './test-runtime.ts'
 
 const members: readonly Member[] = ['a', 'b'].map((name) => ({ peer: `peer-${name}`, name, incarnation: '1' }))
 const folder = mkdtempSync(path.join(tmpdir(), 'paceline-runtime-'))
@@ -35,7 +36,7 @@ function runtimeOf(text: string, versionOf: (peer: string) => string | undefined
     armMs: 10_000,
   }
   const containment = resolveContainment([target], false)
-  return new AgentRuntime({
+  return createTestRuntime({
     self: { peer: 'peer-a', name: 'a' },
     runId: 'r',
     containment,

@@ -6,6 +6,7 @@ import type { StartDecision } from '../../src/barrier/mod.ts'
 import type { Topic } from '../../src/work/channel/topic.ts'
 import { ledgerTopic } from '../../src/work/kinds/integrity/topic.ts'
 import { ledgerOf } from '../io/kinds/integrity/sample-ledger.ts'
+import { NO_WIRES } from './test-runtime.ts'
 
 const rounds: Topic<number> = { name: 'round', schema: z.number(), authorOf: () => 'b' }
 
@@ -29,6 +30,7 @@ function sender() {
   const sent: Record<string, string[]> = { 'peer-a': [], 'peer-c': [] }
   const spread: unknown[] = []
   const wires = {
+    ...NO_WIRES,
     send: (peer: string, text: string) => void sent[peer]?.push(text),
     spread: (data: unknown) => void spread.push(data),
   }
@@ -42,7 +44,7 @@ function sender() {
 
 it('states reach the channel and the result folder of the named members, whether they are sent or spread', () => {
   const { channel, toA, toC, spread } = sender()
-  const a = new ChannelEnd(start, 'peer-a')
+  const a = new ChannelEnd(start, 'peer-a', NO_WIRES)
   const recorded: unknown[] = []
   a.onPost = (one) => recorded.push(one.message)
   for (const serial of [1, 2, 3]) channel.send(ledgerTopic, ledgerOf('b', serial), ['a'])
@@ -58,7 +60,7 @@ it('states go to the result folder together: when there is one for each member, 
 }) => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
-  const a = new ChannelEnd(start, 'peer-a')
+  const a = new ChannelEnd(start, 'peer-a', NO_WIRES)
   a.onPost = vi.fn()
   const hear = (writer: string, serial: number) =>
     a.receive(`peer-${writer}`, { uid: 'plan', post: { ...post, message: ledgerOf(writer, serial) } })
@@ -77,7 +79,7 @@ it('states go to the result folder together: when there is one for each member, 
 
 it('a listener gets the events that are sent to its agent, with their sender', () => {
   const { channel, toA } = sender()
-  const a = new ChannelEnd(start, 'peer-a')
+  const a = new ChannelEnd(start, 'peer-a', NO_WIRES)
   const heard: string[] = []
   a.channel.listen(rounds, (round, from) => heard.push(`${round} from ${from}`))
   channel.send(rounds, 1)
@@ -95,7 +97,7 @@ it.each([
   ['text that is no JSON', 'peer-b', '{'],
   ['the wrong shape', 'peer-b', { uid: 'plan', post: { ...post, message: { ...message, serial: -1 } } }],
 ])('drops a post of %s', (_, from, data) => {
-  const a = new ChannelEnd(start, 'peer-a')
+  const a = new ChannelEnd(start, 'peer-a', NO_WIRES)
   a.receive(from, data)
   expect(a.channel.snapshot(ledgerTopic)).toEqual([])
 })
@@ -111,7 +113,7 @@ it('the submitter checks each post, and gets the newest state of each writer if 
 })
 
 it('after a return, only the new process speaks for its name', () => {
-  const a = new ChannelEnd(start, 'peer-a')
+  const a = new ChannelEnd(start, 'peer-a', NO_WIRES)
   const heard: number[] = []
   a.channel.listen(rounds, (round) => heard.push(round))
   const [former, next] = [sender(), sender()]

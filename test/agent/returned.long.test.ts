@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
+import type { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import { ownAbout } from '../../src/agent/own-about.ts'
 import type { Decision, Member, StageReport, StartDecision } from '../../src/barrier/mod.ts'
 import { now, resolveContainment } from '../../src/io/mod.ts'
@@ -13,6 +13,7 @@ import { sumOf } from '../../src/results/reports/stage-result.ts'
 import { ownVersion } from '../../src/shared/system/version.ts'
 import type { StageResult } from '../../src/work/types.ts'
 import { onCleanup, tempFolder } from '../io/helpers.ts'
+import { createTestRuntime } from './test-runtime.ts'
 
 const memberOf = (name: string, life = 1): Member => ({ peer: `${name}-${life}`, name, incarnation: '1' })
 
@@ -31,7 +32,7 @@ async function play(text: (folder: string) => string, lostAt: number, hadReporte
   const runtimes = new Map<string, AgentRuntime>()
   const begin = async (self: Member): Promise<void> => {
     const allowed = { containment: resolveContainment([], true), ownPlan: plan.hash, endpoint: null }
-    const runtime = new AgentRuntime({ self, runId: 'r', ...allowed, start, versionOf: ownVersion })
+    const runtime = createTestRuntime({ self, runId: 'r', ...allowed, start, versionOf: ownVersion })
     onCleanup(() => runtime.close())
     await runtime.ready(decisions.length)
     for (const decision of decisions) runtime.note(decision)

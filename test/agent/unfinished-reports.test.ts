@@ -11,6 +11,7 @@ import { decodeReport, encodeReport } from '../../src/results/reports/stage-repo
 import { draftOf, finalOf, runOf, toldOf } from '../results/made-up-editions.ts'
 import { planOf } from '../results/runs.ts'
 import { statsOf } from '../results/samples.ts'
+import { NO_WIRES } from './test-runtime.ts'
 
 const { start, releases } = runOf(['a', 'b'])
 
@@ -53,7 +54,7 @@ it('a step with an agent that has not finished is outside a limit on latency', (
 })
 
 it('the engine only gets the final results of the last stage', () => {
-  const end = new ChannelEnd(start, 'peer-a')
+  const end = new ChannelEnd(start, 'peer-a', NO_WIRES)
   end.note(releaseOf(1, 100, 9))
   expect(end.channel.lastResults().map(({ seconds }) => seconds)).toEqual([10])
 })

@@ -1,6 +1,5 @@
 /** Runs a plan on real agents without a mesh, one stage at a time, so that a test can act between two stages. */
 
-import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import { ownAbout } from '../../src/agent/own-about.ts'
 import type { Member } from '../../src/barrier/mod.ts'
 import { resolveContainment } from '../../src/io/mod.ts'
@@ -8,6 +7,7 @@ import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
 import { encodeReport } from '../../src/results/reports/stage-report.ts'
 import { receiptOf } from '../../src/work/inventory/effects.ts'
 import type { StageResult } from '../../src/work/types.ts'
+import { createTestRuntime } from '../agent/test-runtime.ts'
 
 export interface SteppedPlan extends AsyncDisposable {
   /** Runs the next stage, releases its barrier, and returns each agent's result. */
@@ -33,7 +33,7 @@ export function startPlan(
   const start = { ...decision, spec: toPlanSpec(plan, 's'), members, sequence: 0, startAt: 0, armMs: 10_000 }
   const containment = resolveContainment([], false)
   const common = { runId, containment, ownPlan: plan.hash, endpoint, start, versionOf: () => undefined }
-  const runtimes = members.map((self) => new AgentRuntime({ ...common, self }))
+  const runtimes = members.map((self) => createTestRuntime({ ...common, self }))
 
   const release = (sequence: number, results: readonly StageResult[]): void => {
     const reports = results.map((result, at) => {

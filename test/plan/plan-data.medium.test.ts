@@ -4,11 +4,11 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import type { StartDecision } from '../../src/barrier/mod.ts'
 import { resolveContainment } from '../../src/io/mod.ts'
 import { describePlan, parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
 import type { StageResult } from '../../src/work/types.ts'
+import { createTestRuntime } from '../agent/test-runtime.ts'
 
 let folder = ''
 
@@ -38,8 +38,8 @@ async function run(yaml: string, agents: readonly string[] = ['a'], number = 1):
     armMs: 10_000,
   }
   const containment = resolveContainment([`file://${folder}/`], false)
-  const runtimes = members.map(
-    (self) => new AgentRuntime({ self, runId: 'r', containment, endpoint: null, start, versionOf: () => undefined }),
+  const runtimes = members.map((self) =>
+    createTestRuntime({ self, runId: 'r', containment, endpoint: null, start, versionOf: () => undefined }),
   )
   try {
     const results: StageResult[][] = []

@@ -1,6 +1,6 @@
 /** Plays a history with real agents: their plan, engines, lanes, meters, channel and reports, and the summary that judges them. */
 
-import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
+import type { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import { ownAbout } from '../../src/agent/own-about.ts'
 import { hasSatOut } from '../../src/agent/stage-start.ts'
 import {
@@ -23,6 +23,7 @@ import { totalOf } from '../../src/results/tables/perf-log.ts'
 import { receiptOf } from '../../src/work/inventory/effects.ts'
 import { type Edition, withSamples } from '../../src/work/results/editions.ts'
 import type { StageResult } from '../../src/work/types.ts'
+import { createTestRuntime } from '../agent/test-runtime.ts'
 import { Prng } from '../sim/prng.ts'
 import { type History, isPrepared, planOf, targetsOf } from './history.ts'
 import type { LastSample, TotalRow } from './rows.ts'
@@ -92,25 +93,21 @@ class World {
     const spread = (data: unknown): void => {
       for (const { peer } of this.#start.members) if (peer !== self.peer) deliver(peer, JSON.stringify(data))
     }
-    return new AgentRuntime({
+    return createTestRuntime({
       self,
       runId: 'simulated',
       containment: resolveContainment(targetsOf(this.#history), true),
       endpoint: endpointOf(self.name),
       start: this.#start,
       versionOf: () => ownAbout().version,
-      wires: { send: deliver, spread },
+      wires: { isLost: () => false, send: deliver, spread },
     })
   }
 
   async run(): Promise<Played> {
     try {
       const start = this.#start
-      const results = new ResultsSoFar(
-        'simulated',
-        start,
-        (await this.#agents[0]?.outline(start.members)) ?? NO_OUTLINE,
-      )
+      const results = new ResultsSoFar('simulated', start, (await this.#agents[0]?.outline()) ?? NO_OUTLINE)
       let decision: Decision = start
       while (true) {
         results.add(decision, false, 0)

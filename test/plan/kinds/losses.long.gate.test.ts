@@ -12,11 +12,11 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { AgentRuntime } from '../../../src/agent/agent-runtime.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../../src/plan/mod.ts'
 import { laneTag } from '../../../src/work/objects/collections.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { createTestRuntime } from '../../agent/test-runtime.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { hasFio } from '../../io/kinds/fio/fio-program.ts'
 import { setEnvironment, startStorage } from '../../io/stores/s3-servers.ts'
@@ -50,7 +50,7 @@ async function run(
   const containment = resolveContainment(allow, false)
   const ownPlan = isOwnPlan ? plan.hash : null
   const common = { runId: 'r', containment, ownPlan, endpoint: null, start, versionOf: () => undefined }
-  const runtimes = members.map((self) => new AgentRuntime({ ...common, self }))
+  const runtimes = members.map((self) => createTestRuntime({ ...common, self }))
   try {
     let results: StageResult[] = []
     for (const { position } of plan.stages) {

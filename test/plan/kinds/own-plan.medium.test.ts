@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { AgentRuntime } from '../../../src/agent/agent-runtime.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../../src/plan/mod.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { createTestRuntime } from '../../agent/test-runtime.ts'
 
 const member = { peer: 'peer-a', name: 'a', incarnation: '1' }
 
@@ -24,7 +24,7 @@ async function firstStage(yaml: string, own = yaml, allow: readonly string[] = [
   const spec = toPlanSpec(parsePlan(yaml), 's')
   const start = { kind: 'start', plan, sequence: 0, ballot, leader: 'a', spec, startAt: 0, armMs: 10_000 } as const
   const containment = resolveContainment(allow, false)
-  const runtime = new AgentRuntime({
+  const runtime = createTestRuntime({
     self: member,
     runId: 'r',
     containment,
