@@ -2,25 +2,24 @@
 
 import { IoError } from '../../../shared/io-errors.ts'
 import { isRemote } from '../../../shared/uri.ts'
-import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { copiesFolder, PHASES } from '../../../work/kinds/replay/data.ts'
 import type { CopiesStageWork } from '../../../work/kinds/replay/effects.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { withCauses } from '../../../work/results/causes.ts'
 import type { PutCheck } from '../../../work/results/put-check.ts'
 import { plainResult, type Removed, withRemoved } from '../../../work/results/result.ts'
-import type { RunOptions, StageContext, StageResult, StoreOptions } from '../../../work/types.ts'
+import type { StageContext, StageResult, StoreOptions } from '../../../work/types.ts'
 import { dropForWorkload } from '../../engine/arming/drop-cache.ts'
-import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import { onLanes } from '../../engine/arming/lane-stage.ts'
 import { watchListing } from '../../engine/plan/kept-listings.ts'
-import type { Armed, KindState, ListedFolders, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import type { KindState, ListedFolders, PlanRuntime, Runner, Stage } from '../../engine/plan/runtime.ts'
 import type { Scripted } from '../../engine/scripts/scripts.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
 import { settingsFor } from '../../stores/remote.ts'
-import { announceStart, failedNow, resultSince, runStage } from '../../system/begin.ts'
+import { announceStart, resultSince, runStage } from '../../system/begin.ts'
 import { checkAllowed } from '../../system/containment.ts'
 import type { Lease } from '../../system/lease.ts'
-import { armWorkload } from '../execute/runner.ts'
+import { runWorkload } from '../execute/runner.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { checkCourse, scriptToCreate, scriptToPlay, withPlayed } from './scripts.ts'
 import { Step } from './step.ts'
@@ -38,12 +37,9 @@ interface StageFolder {
 type RemoveFolders = (folders: readonly StageFolder[], runtime: PlanRuntime, signal: AbortSignal) => Promise<Removed>
 
 /** One phase on one agent. */
-interface Phase {
+interface Phase extends Stage<Work> {
   readonly removeFolders: RemoveFolders
   readonly work: Work
-  readonly context: StageContext
-  readonly runtime: PlanRuntime
-  readonly inventory: Inventory
 }
 
 /** Keeps the steps that this process has begun. A cleanup deletes what is left in their folders: old versions, and the objects of lost agents. */
@@ -81,17 +77,13 @@ export const copiesWith = (removeFolders: RemoveFolders): Runner<Work> => ({
     if (work.replayed.phase !== 'play') return
     checkCourse(await runtime.stateOf(ReplayLogs).course(work, runtime.containment), work, agents.length)
   },
-  async arm(work, context, runtime, inventory) {
-    const arm = { create: armCreation, play: armPlay, remove: armRemoval }[work.replayed.phase]
-    try {
-      return await arm({ removeFolders, work, context, runtime, inventory })
-    } catch (error) {
-      return { run: () => Promise.resolve(failedNow(error)) }
-    }
+  run(work, stage) {
+    const run = { create: runCreation, play: runPlay, remove: runRemoval }[work.replayed.phase]
+    return run({ ...stage, removeFolders, work })
   },
 })
 
-async function armCreation(phase: Phase): Promise<Armed> {
+async function runCreation(phase: Phase): Promise<StageResult> {
   const { work, context, runtime } = phase
   const { sequence, agentIndex, agents } = context
   checkAllowed(work.replayed.base, runtime.containment)
@@ -111,51 +103,42 @@ async function armCreation(phase: Phase): Promise<Armed> {
     const { watched, access } = await watchOf(phase, "The creation of the log's folders", runtime.closing, null)
     await inThread(runtime.pool, watched, 'makeFolders', step.uri, step.ownFolders(), course.folders, access)
   }
-  return await armScript(phase, scriptToCreate(work, step))
+  return await runScript(phase, scriptToCreate(work, step))
 }
 
-async function armPlay(phase: Phase): Promise<Armed> {
+async function runPlay(phase: Phase): Promise<StageResult> {
   const step = stepOf(phase)
   const { work, runtime } = phase
   // A program begins with an empty cache, and then uses it as it likes.
   const cached = step.course.log.calls === undefined ? [] : step.createdFiles()
   const notDropped = cached.length === 0 ? null : await dropForWorkload(cached, work, runtime.closing)
 
-  const armed = await armScript(phase, scriptToPlay(work, step))
-  const run = async (options: RunOptions): Promise<StageResult> => {
-    const result = await armed.run(options)
-    if (result.status === 'ok') step.state = 'played'
-    return withPlayed(withCauses(result, [notDropped]), work, step)
-  }
-  return { ...armed, run }
+  const result = await runScript(phase, scriptToPlay(work, step))
+  if (result.status === 'ok') step.state = 'played'
+  return withPlayed(withCauses(result, [notDropped]), work, step)
 }
 
 /** An agent without operations only takes part in the start. */
-async function armScript({ context, runtime, inventory }: Phase, script: Scripted | null): Promise<Armed> {
-  if (script !== null)
-    return await armWorkload(script.work, new LaneStage(context, runtime), inventory, async () => script)
+async function runScript(phase: Phase, script: Scripted | null): Promise<StageResult> {
+  if (script !== null) return await runWorkload(script.work, phase, script)
 
-  const run = async (options: RunOptions): Promise<StageResult> => {
-    const startedAt = await announceStart(options)
-    return plainResult({ startedAt, endedAt: startedAt })
-  }
-  return { run }
+  const startedAt = await announceStart(await phase.gate.start())
+  return plainResult({ startedAt, endedAt: startedAt })
 }
 
 /** The check comes before the start: by then all agents have ended their play, and none deletes yet. */
-function armRemoval(phase: Phase): Promise<Armed> {
+async function runRemoval(phase: Phase): Promise<StageResult> {
   const step = stepOf(phase)
-  const finish = async ({ signal }: { readonly signal: AbortSignal }): Promise<Armed['run']> => {
-    const putCheck = await checkPuts(phase, step, signal)
-    return (options) =>
-      runStage(options, async (startedAt) => {
-        const removed = await remove(phase, step, options.signal)
-        // Agents that began earlier may have deleted its files.
-        const check = options.hasMissedStart === true ? { doubt: 'agent' } : putCheck
-        return { ...withRemoved(resultSince(startedAt), removed), ...(putCheck !== null && { putCheck: check ?? {} }) }
-      })
-  }
-  return new LaneStage(phase.context, phase.runtime).arm(async () => ({ finish }))
+  const { signal } = await phase.gate.released()
+  const putCheck = await checkPuts(phase, step, signal)
+
+  const options = await phase.gate.start()
+  return await runStage(options, async (startedAt) => {
+    const removed = await remove(phase, step, options.signal)
+    // Agents that began earlier may have deleted its files.
+    const check = options.hasMissedStart === true ? { doubt: 'agent' } : putCheck
+    return { ...withRemoved(resultSince(startedAt), removed), ...(putCheck !== null && { putCheck: check ?? {} }) }
+  })
 }
 
 /** Null if nothing is to be checked. */
