@@ -1,13 +1,12 @@
 /** Turns fio's options beside a job file into `--set fio.NAME=VALUE`, which the commands that read a plan understand. */
 
-import { stat } from 'node:fs/promises'
 import { readPlanText } from '../../plan/mod.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { printable } from '../../shared/width.ts'
 import { isJobFile } from '../../work/kinds/fio/job-file.ts'
 import { COMMANDS, type CommandSpec } from '../arguments/command-table.ts'
 import { settingsOfFlag } from '../arguments/set-keys.ts'
-import { whileAnswering } from '../session/mounts.ts'
+import { isFile } from '../session/mounts.ts'
 import { say } from '../terminal/say.ts'
 import { hintOnTypo, isFioOption, knownName } from './load/fio/options.ts'
 import { isValue } from './load/fio/words.ts'
@@ -62,7 +61,5 @@ function isMeantForUs(key: string, spec: CommandSpec): boolean {
 
 /** A pipe can only be read once. The command itself explains a file that can't be read. */
 async function isJobAt(file = ''): Promise<boolean> {
-  const looking = stat(file).catch(() => null)
-  if ((await whileAnswering(file, looking))?.isFile() !== true) return false
-  return await readPlanText(file).then(isJobFile, () => false)
+  return (await isFile(file)) && (await readPlanText(file).then(isJobFile, () => false))
 }

@@ -1,11 +1,10 @@
 /** Advises the `--set` that an unknown flag stands for, but only after trying it on the plan of the line. */
 
-import { stat } from 'node:fs/promises'
 import { NO_FILE, planOfText, readPlanFile, skippedTypes } from '../../plan/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
 import { parseCommandLine, UnknownKeyFlag } from '../arguments/parse-arguments.ts'
 import type { KeySetting } from '../arguments/set-keys.ts'
-import { whileAnswering } from '../session/mounts.ts'
+import { isFile } from '../session/mounts.ts'
 import { checkedPlan } from './load/checked-plan.ts'
 import { checkLine } from './load/refusals.ts'
 import { chooseTargets, siteOf } from './load/site.ts'
@@ -81,11 +80,6 @@ async function checkPlanOf(argv: readonly string[], env: Environment): Promise<b
     default:
       return false
   }
-}
-
-async function isFile(file: string): Promise<boolean> {
-  const looking = stat(file).catch(() => null)
-  return (await whileAnswering(file, looking))?.isFile() === true
 }
 
 /** These commands probe their target before they make their plan. Their keys are about requests, so any plan with puts takes the same. */

@@ -15,7 +15,7 @@ import { type Options, run } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
-import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
+import { commandLine, placeFlags, srunWords } from '../session/command-lines.ts'
 import { whileAnswering } from '../session/mounts.ts'
 import { holdStop } from '../session/stop.ts'
 

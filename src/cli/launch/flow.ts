@@ -1,11 +1,11 @@
 /** The one way in which every launcher runs a plan: it starts peers, follows the plan, tells its end and leaves. */
 
+import { randomBytes } from 'node:crypto'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { unlessAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
-import type { Outcome } from '../session/outcome.ts'
-import { type Heard, newAftermath, quitIfStopped } from '../session/outcome.ts'
+import { type Heard, newAftermath, type Outcome, quitIfStopped } from '../session/outcome.ts'
 import { followSession } from '../session/session.ts'
 import type { SessionOptions } from '../session/session-options.ts'
 import { quitFromNow, type Stop } from '../session/stop.ts'
@@ -58,6 +58,11 @@ interface Run {
   readonly command: Options<'run'>
   readonly runId: string
   readonly plan: Plan
+}
+
+/** Returns the run ID that the flags name, or else a new one that begins with `prefix`. */
+export function runIdOf({ cleanupRun, runId }: Options<'run'>, prefix: string): string {
+  return cleanupRun ?? runId ?? `${prefix}-${randomBytes(4).toString('hex')}`
 }
 
 /**

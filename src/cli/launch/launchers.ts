@@ -1,6 +1,5 @@
 /** The table of launchers: all ways in which `paceline run` gets peers. */
 
-import { randomBytes } from 'node:crypto'
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import { untilAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
@@ -9,7 +8,7 @@ import { checkOut } from '../session/mounts.ts'
 import { type Outcome, quitIfStopped } from '../session/outcome.ts'
 import { takeStop } from '../session/stop.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
-import { type PeerSet, runOnPeers } from './flow.ts'
+import { type PeerSet, runIdOf, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
 import { loadOpenRuns, type RunState } from './remote/run-state.ts'
 import { checkNotRunning } from './still-running.ts'
@@ -83,7 +82,7 @@ export async function runWithLauncher(
   if (command.detach) checkDetachable(plan)
 
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
-  const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`
+  const runId = runIdOf(command, idPrefix)
   if (command.cleanupRun !== null) await checkNotRunning(runId, command.secretFile, launcherOfSaved)
   const start = { command, runId, plan, inputs, ownFolders, announcement, line }
   // The first line is printed before the peers start, and Ctrl-C must have its usual effect from then on.

@@ -1,8 +1,7 @@
 /** The end of a run with any launcher: stops its peers, fetches their files, and removes only what has arrived. */
 
 import { atMost } from '../../shared/system/at-most.ts'
-import type { Aftermath, Outcome } from '../session/outcome.ts'
-import { wholeFolder } from '../session/outcome.ts'
+import { type Aftermath, type Outcome, wholeFolder } from '../session/outcome.ts'
 import { waitOrQuit } from '../terminal/spinner.ts'
 import type { LooseEnds, PeerWithWork } from './loose-ends.ts'
 import { nameHosts } from './remote/host-list.ts'

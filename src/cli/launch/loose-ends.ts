@@ -7,8 +7,7 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { firstUnreleased, LateWork, type RunSummary } from '../../results/mod.ts'
-import type { Outcome } from '../session/outcome.ts'
-import { wholeFolder } from '../session/outcome.ts'
+import { type Outcome, wholeFolder } from '../session/outcome.ts'
 import type { Learned } from '../session/settle.ts'
 
 export interface PeerWithWork {

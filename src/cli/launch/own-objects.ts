@@ -9,8 +9,9 @@ import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { isSlurmTask } from '../arguments/where.ts'
+import type { Started } from '../session/command-lines.ts'
 import type { tellEnd } from '../session/ending.ts'
-import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
+import { cleanupLine, describeLeftovers, leftByAbsent } from '../session/leftovers.ts'
 import type { Outcome } from '../session/outcome.ts'
 import { leavesOf, withOwnFolders } from '../session/own-data.ts'
 import { stopFromNow } from '../session/stop.ts'
@@ -64,7 +65,7 @@ async function removeLeftovers(run: OwnRun, untidy: Untidy): Promise<Outcome> {
   const left = cleaned === null ? null : describeRest(cleaned, untidy, run.command.runId)
   if (left === null) return end
 
-  const aftermath = { steps: end.aftermath?.steps ?? [], data: left, isRemoved: left.length === 0 }
+  const aftermath = { steps: end.aftermath?.steps ?? [], data: left, isRemoved: left.length === 0, left: [] }
   return { ...end, aftermath, commandHandlesData: true }
 }
 

@@ -13,8 +13,8 @@ import { formatMilliseconds } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
 import { printable } from '../../shared/width.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
+import { commandLine } from './command-lines.ts'
 import type { Killed, KillLogs } from './kill-logs.ts'
-import { commandLine } from './leftovers.ts'
 import type { Details, Outcome } from './outcome.ts'
 
 /**

@@ -4,17 +4,16 @@ import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { exitOf } from '../../criteria/mod.ts'
 import { readablePlan } from '../../plan/mod.ts'
-import { writeReport } from '../../report/mod.ts'
-import { describeDamage, planFileIn, readDecisions, rebuildResults } from '../../results/mod.ts'
+import { describeDamage, planFileIn, readDecisions } from '../../results/mod.ts'
 import type { Outcome } from './outcome.ts'
+import { remakeFolder } from './settle.ts'
 
 /**
  * Rebuilds the tables and the HTML report of a result folder, and returns how its plan ended. If the folder shows no end, the status is
  * `lost`.
  */
 export async function endOfFolder(dir: string): Promise<Outcome> {
-  const summary = await rebuildResults(dir)
-  await writeReport(dir, summary)
+  const summary = await remakeFolder(dir)
   const { plan, status, reason, ending, unilateral } = summary
   const source = readablePlan(await readFile(planFileIn(dir), 'utf8').catch(() => ''))
   const [start] = await readDecisions(dir).catch(() => [])

@@ -14,7 +14,7 @@ export interface ChaosFlags extends Partial<FaultFlags> {
 }
 
 /** A barrier at which agents are to die. */
-interface Stop extends Pick<BarrierSpec, 'policy' | 'rejoinMs'> {
+interface KillPoint extends Pick<BarrierSpec, 'policy' | 'rejoinMs'> {
   readonly stage: Plan['stages'][number]
   /** Each of them ends another agent, unless the leader is also named. */
   readonly kills: readonly AgentFault[]
@@ -49,16 +49,16 @@ export function checkFaults({ backAfter, ...flags }: ChaosFlags, plan: Plan, age
   const kills = faults.filter(({ kind }) => kind === 'kill')
   if (kills.length === 0) return null
 
-  const stops = stopsOf(kills, plan)
-  const crowded = stops.find((stop) => stop.kills.length >= agents.length)
+  const points = killPointsOf(kills, plan)
+  const crowded = points.find((point) => point.kills.length >= agents.length)
   if (crowded !== undefined) {
     const counts = `${plural(crowded.kills.length, 'kill')} after stage ${crowded.stage.name} would leave none of the ${agents.length} agents`
     throw refusal('kill', `${counts}. Use ${2 * crowded.kills.length + 1} or more`)
   }
 
-  const obstacle = obstacleIn(stops, agents.length, backAfter)
-  if (obstacle === null) return noteOnReturn(stops, plan, agents.length, backAfter)
-  const text = `--kill: ${printable(obstacle.why)}. To let the run go on, ${adviceOn(stops, plan, agents.length, backAfter)}`
+  const obstacle = obstacleIn(points, agents.length, backAfter)
+  if (obstacle === null) return noteOnReturn(points, plan, agents.length, backAfter)
+  const text = `--kill: ${printable(obstacle.why)}. To let the run go on, ${adviceOn(points, plan, agents.length, backAfter)}`
   if (obstacle.preventsKill) throw usageError(text)
   return text
 }
@@ -87,7 +87,7 @@ function checkFault(
   }
 }
 
-function stopsOf(all: readonly AgentFault[], { stages, resumesAt = 1 }: Plan): Stop[] {
+function killPointsOf(all: readonly AgentFault[], { stages, resumesAt = 1 }: Plan): KillPoint[] {
   return stages.slice(resumesAt - 1).flatMap((stage) => {
     const due = all.filter((kill) => isDueAt(kill, stage.position))
     // Only `random` ends another agent each time that it is repeated.
@@ -98,19 +98,19 @@ function stopsOf(all: readonly AgentFault[], { stages, resumesAt = 1 }: Plan): S
 }
 
 /** Plays the kills through, and counts the agents that are left. */
-function obstacleIn(stops: readonly Stop[], agents: number, backAfter: number | null): Obstacle | null {
+function obstacleIn(points: readonly KillPoint[], agents: number, backAfter: number | null): Obstacle | null {
   const dead = new Set<string>()
   let members = agents
 
-  for (const stop of stops) {
-    const { stage, policy, kills } = stop
+  for (const point of points) {
+    const { stage, policy, kills } = point
     const named = kills.flatMap(({ who }) => (typeof who === 'string' ? [] : who.name))
     const twice = named.find((name) => dead.has(name))
     if (twice !== undefined) {
       return { why: `${twice} is dead by stage ${stage.name}, so it can't be killed again`, preventsKill: true }
     }
 
-    const preventsKill = stop !== stops.at(-1)
+    const preventsKill = point !== points.at(-1)
     const later = preventsKill ? ', before the later kills' : ''
     if (policy === 'all_or_nothing') {
       return {
@@ -124,26 +124,26 @@ function obstacleIn(stops: readonly Stop[], agents: number, backAfter: number | 
       return { why, preventsKill }
     }
 
-    if (isAwaited(stop, backAfter)) continue
+    if (isAwaited(point, backAfter)) continue
     members = left
     for (const name of named) dead.add(name)
   }
   return null
 }
 
-function isAwaited({ rejoinMs = 0 }: Stop, backAfter: number | null): boolean {
+function isAwaited({ rejoinMs = 0 }: KillPoint, backAfter: number | null): boolean {
   return backAfter !== null && rejoinMs > backAfter
 }
 
 /** Names all that is missing at once, so that the next line isn't refused for another reason. */
-function adviceOn(stops: readonly Stop[], plan: Plan, agents: number, backAfter: number | null): string {
-  const needed = 2 * Math.max(...stops.map(({ kills }) => kills.length)) + 1
-  const tolerant = stops.map((stop): Stop => ({ ...stop, policy: 'majority' }))
+function adviceOn(points: readonly KillPoint[], plan: Plan, agents: number, backAfter: number | null): string {
+  const needed = 2 * Math.max(...points.map(({ kills }) => kills.length)) + 1
+  const tolerant = points.map((point): KillPoint => ({ ...point, policy: 'majority' }))
   const mustReturn = backAfter !== null || obstacleIn(tolerant, Math.max(agents, needed), null) !== null
   const pauseMs = backAfter ?? ADVISED_BACK_AFTER_MS
 
-  const strict = stops.filter(({ policy }) => policy === 'all_or_nothing')
-  const hasty = mustReturn ? stops.filter((stop) => !isAwaited(stop, pauseMs)) : []
+  const strict = points.filter(({ policy }) => policy === 'all_or_nothing')
+  const hasty = mustReturn ? points.filter((point) => !isAwaited(point, pauseMs)) : []
   // The plan's `barrier` doesn't reach an implied validation, and `barrier_sync` overrides it.
   const needsSync = [...strict, ...hasty].some(({ stage }) => stage.validates) || plan.yaml.includes('barrier_sync')
   const key = needsSync ? 'distributed.barrier_sync' : 'barrier'
@@ -161,8 +161,13 @@ function adviceOn(stops: readonly Stop[], plan: Plan, agents: number, backAfter:
 }
 
 /** Explains why an agent won't take part again after `--back-after`; null if all may. */
-function noteOnReturn(stops: readonly Stop[], plan: Plan, agents: number, backAfter: number | null): string | null {
-  const first = stops.find((stop) => !isAwaited(stop, backAfter))
+function noteOnReturn(
+  points: readonly KillPoint[],
+  plan: Plan,
+  agents: number,
+  backAfter: number | null,
+): string | null {
+  const first = points.find((point) => !isAwaited(point, backAfter))
   if (backAfter === null || first === undefined) return null
   if (first.rejoinMs !== undefined) {
     return '--back-after is not shorter than rejoin, so the others may continue without the agent'
@@ -170,6 +175,6 @@ function noteOnReturn(stops: readonly Stop[], plan: Plan, agents: number, backAf
 
   const isLater = plan.stages.slice(first.stage.position).some(({ spec }) => spec.barrier.rejoinMs !== undefined)
   const what = isLater ? "the others won't wait for the agent" : "the agent can't take part again"
-  const advice = adviceOn(stops, plan, agents, backAfter)
+  const advice = adviceOn(points, plan, agents, backAfter)
   return `--back-after: the plan has no rejoin at that barrier, so ${what}. To wait for it, ${advice}`
 }

@@ -55,28 +55,23 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
   const out = flags.out ?? OUT_DEFAULT
   if (run === undefined) return await withHostsOfDataSets(plan, file, out)
 
-  const dir = path.dirname(file)
-  refuseFolderName(run, [path.join(dir, '..'), out, '.'])
+  const parent = path.join(path.dirname(file), '..')
+  refuseFolderName(run, [parent, out, '.'])
 
-  const isCopy = isInResults(file)
   // The plan of an earlier cleanup has its facts already.
   const hasFacts = /\bleft_behind:/.test(plan.yaml)
   let { yaml } = plan
   let facts: Facts = hasFacts ? {} : { lacksNames: true }
   try {
-    const own = isCopy ? await runIn(dir, run) : null
+    const isCopy = isInResults(file)
+    const own = isCopy ? await runIn(path.dirname(file), run) : null
     const all = own === null ? await runsIn(out, run) : [own]
-    for (const one of all) if (await isStillWritten(one)) throw cleanupTooEarlyError(run, `${one.dir} still changes`)
-
-    for (const folder of new Set([path.resolve(out), path.resolve(isCopy ? path.join(dir, '..') : out)])) {
-      const other = await findRunSharingObjects(plan, folder)
-      if (other !== null)
-        throw cleanupTooEarlyError(other.summary.run, `${other.dir} still changes, and has the same prepared objects`)
-    }
+    await refuseRunning(all, plan, isCopy ? [out, parent] : [out])
 
     const worked = all.find((one) => hasWorked(one.plan, one.summary))
     // Steps over the size have their sizes in the names of their folders.
     if (worked !== undefined) yaml = await planAsItRan(yaml, worked.summary)
+
     if (own !== null) facts = { ...namesOf(own), lacksNames: false, ...factsOf(own, flags) }
     else if (!hasFacts && worked !== undefined) {
       facts = { ...facts, ...factsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
@@ -88,6 +83,23 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
     say(`warning: ${what}: ${describeFailure(error).message}`)
   }
   return withFacts({ ...plan, yaml }, file, { ...facts, run })
+}
+
+/** Throws STILL_RUNNING if one of these `attempts` still writes its folder, or a run in `parents` with objects that `cleanup` would delete. */
+async function refuseRunning(
+  attempts: readonly EarlierRun[],
+  cleanup: Plan,
+  parents: readonly string[],
+): Promise<void> {
+  for (const one of attempts) {
+    if (await isStillWritten(one)) throw cleanupTooEarlyError(one.summary.run, `${one.dir} still changes`)
+  }
+
+  for (const parent of new Set(parents.map((one) => path.resolve(one)))) {
+    const other = await findRunSharingObjects(cleanup, parent)
+    if (other === null) continue
+    throw cleanupTooEarlyError(other.summary.run, `${other.dir} still changes, and has the same prepared objects`)
+  }
 }
 
 /** Tells whether a plan file is the copy in a result folder. */

@@ -8,7 +8,8 @@ import { asFolder, parseUri } from '../../shared/uri.ts'
 import { printable } from '../../shared/width.ts'
 import { splitPlace } from '../../work/bucket-names.ts'
 import { hasLauncher } from '../arguments/where.ts'
-import { cleanupLine, commandLine, type Started } from './leftovers.ts'
+import { commandLine, type Started } from './command-lines.ts'
+import { cleanupLine } from './leftovers.ts'
 import type { Outcome } from './outcome.ts'
 import { ownFolderName } from './own-folders.ts'
 
@@ -19,7 +20,7 @@ export function leftFolder(folder: string): Leftover {
 
 /** Returns the lock files that stay. Those in the run's own folder go with that folder, or stay with it. */
 export function locksLeft({ locks = [], aftermath, summary }: Outcome): Leftover[] {
-  const isOwnFolderTold = aftermath !== undefined && (aftermath.isRemoved || aftermath.left !== undefined)
+  const isOwnFolderTold = aftermath !== undefined && (aftermath.isRemoved || aftermath.left.length > 0)
   const own = `/${ownFolderName(summary?.run ?? '')}/`
   return locks.filter(({ folder }) => !isOwnFolderTold || !folder.includes(own))
 }

@@ -2,29 +2,23 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { kinds, placesLeftBehind } from '../../plan/kinds/mod.ts'
+import { placesLeftBehind } from '../../plan/kinds/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { absentFrom } from '../../results/checks/removal.ts'
-import type { RunSummary, StageSummary } from '../../results/mod.ts'
-import { formatBytes, plural } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
+import type { RunSummary } from '../../results/mod.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import { isRemote } from '../../shared/uri.ts'
-import { printable, shellWord } from '../../shared/width.ts'
-import { possibleSources } from '../../work/inventory/outlook.ts'
+import { printable } from '../../shared/width.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
 import { foldersOf } from '../../work/objects/ownership.ts'
-import { type Options, PORT_DEFAULT, run, verify } from '../arguments/command-table.ts'
-import { hosts } from '../arguments/common-flags.ts'
+import { verify } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import type { Outcome } from './outcome.ts'
-import { lacksObjects } from './outcome.ts'
-import { type Left, leavesOf, ownDataLeft, withOwnFolders } from './own-data.ts'
-import { hasCleaned, isReached, lacksReports, mayWorkOn, unreachedAgents } from './unreached.ts'
-
-/** The command line that started or followed the plan. */
-export type Started = Options<'run'> | Options<'submit'>
+import { amountLeft, hasOwnFiles } from './amount-left.ts'
+import { commandLine, placeFlags, type Started, srunWords } from './command-lines.ts'
+import { lacksObjects, type Outcome } from './outcome.ts'
+import { type Left, ownDataLeft, withOwnFolders } from './own-data.ts'
+import { isReached } from './unreached.ts'
 
 /** Saves a plan that no result folder has. Returns its file, or null if it couldn't. */
 export type SavePlan = (yaml: string) => string | null
@@ -34,24 +28,16 @@ export type SavePlan = (yaml: string) => string | null
  * wrote nothing. `save` stores the plan for that command if there is no result folder.
  */
 export function describeLeftovers(end: Outcome, runId: string, command: Started, save?: SavePlan): string[] {
-  if (end.commandHandlesData) return []
-
   const { source: plan, summary } = end
-  const hasStarted = end.results !== null || summary !== null || lacksObjects(end)
-  // A cleanup would find nothing of the run there.
-  const isOtherStorage = summary?.stages[0]?.agents.some(({ code }) => code === 'OTHER_STORAGE')
-  if (plan === undefined || !hasStarted || end.is === 'goes_on' || isOtherStorage) return []
+  if (plan === undefined || !mayNeedCleanup(end)) return []
+
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
   const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
-  const own = ownDataLeft(plan, end, outlives)
-  const objects = objectsLeft(plan, end, outlives)
-  const all = [...own, ...objects, ...leftByAbsent(plan, summary)]
+  const ofThisRun = [...ownDataLeft(plan, end, outlives), ...objectsLeft(plan, end, outlives)]
+  const all = [...ofThisRun, ...leftByAbsent(plan, summary)]
   if (all.length === 0) return []
 
-  const away = 'peer' in command && summary !== null ? neededAgents(plan, summary) : []
-  const usual = own.length + objects.length > 0 ? 'To delete them:' : 'When the missing hosts are back, run this again:'
-  const how = away.length === 0 ? usual : `To delete them, start ${someOf(away)} again, and run:`
   const mayMove = 'slurm' in command && command.slurm && !all.every(({ places }) => places.every(isRemote))
   const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
   const what = `${all.map(({ sentence }) => sentence).join(' ')}${nodes}`
@@ -60,13 +46,17 @@ export function describeLeftovers(end: Outcome, runId: string, command: Started,
   const unasked = 'hosts' in command && command.hosts !== null ? unaskedAgents(plan, summary) : []
   if (unasked.length > 0) return [printable(`${what} To delete them, run the command again with all hosts of the run`)]
 
+  const away = 'peer' in command && summary !== null ? neededAgents(plan, summary) : []
+  const usual = ofThisRun.length > 0 ? 'To delete them:' : 'When the missing hosts are back, run this again:'
+  const how = away.length === 0 ? usual : `To delete them, start ${someOf(away)} again, and run:`
+
   // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
   const folder = end.results?.dir ?? command.resume
   const copy = folder === null ? (save?.(withOwnFolders(plan.yaml, end)) ?? null) : path.join(folder, 'plan.yaml')
   const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
   const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0)
   const cleanup = commandLine([...words, ...longerWaitAfter(end)])
-  if (folder === null || !own.some(({ isEvidence }) => isEvidence))
+  if (folder === null || !all.some(({ isEvidence }) => isEvidence))
     return [printable(`${what} ${unsaved}${how}`), cleanup]
 
   return [
@@ -77,9 +67,12 @@ export function describeLeftovers(end: Outcome, runId: string, command: Started,
   ]
 }
 
-/** Joins words into a shell command for the user to copy, with quotes where needed. It is indented, so that a terminal doesn't break it. */
-export function commandLine(words: readonly string[]): string {
-  return `  ${words.map(shellWord).join(' ')}`
+/** Tells whether the run has begun to use the storage, has ended, and leaves its data to `--cleanup-run`. */
+function mayNeedCleanup(end: Outcome): boolean {
+  if (end.commandHandlesData || end.is === 'goes_on') return false
+  // A cleanup would find nothing of the run there.
+  if (end.summary?.stages[0]?.agents.some(({ code }) => code === 'OTHER_STORAGE')) return false
+  return end.results !== null || end.summary !== null || lacksObjects(end)
 }
 
 /** The command that deletes what a run has left. `folder`: its results. `cleaned`: the end of its cleanup, if that was a run of its own. */
@@ -92,14 +85,6 @@ export function cleanupLine(folder: string, end: Outcome, runId: string, command
 function longerWaitAfter({ summary }: Outcome): string[] {
   const lag = summary?.stages.flatMap(({ causes }) => causes).find(({ code }) => code === 'LISTING_LAGS')
   return lag === undefined ? [] : ['--set', `op_timeout=${10 * Number(lag.values.seconds)}s`]
-}
-
-/**
- * Returns the `srun` words that start a command on the same nodes, if this process is a task of srun; otherwise none. Other nodes would
- * have other local disks.
- */
-export function srunWords(command: Parameters<typeof isSlurmTask>[0]): string[] {
-  return isSlurmTask(command) ? ['srun', `--nodelist=${process.env.SLURM_STEP_NODELIST}`, '--ntasks-per-node=1'] : []
 }
 
 function verifyWords(folder: string, command: Started): string[] {
@@ -173,134 +158,7 @@ function ownedFolders(plan: Plan, agent: string): string[] {
   return cleanup === undefined ? claimed : [...claimed, ...placesLeftBehind(cleanup)]
 }
 
-/** Null if nothing is left, or only what the plan was meant to leave. */
-function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
-  // The plan has announced that these writes stay, or `ownDataLeft` names them.
-  const isKept = (stage: StageSummary): boolean => {
-    const planned = plan.stages[stage.sequence - 1]
-    if (planned === undefined) return false
-    return leavesOf(planned, summary) !== undefined || kinds[planned.type].keepsWrites?.(stage) === true
-  }
-  const cleanupAt = summary.stages.findLastIndex(
-    (stage) => plan.stages[stage.sequence - 1]?.cleans && hasCleaned(stage),
-  )
-  const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isKept(stage))
-  const cleans = plan.stages.slice(cleanupAt + 1).some(({ cleans }) => cleans)
-  if (!isCompleted || cleans) {
-    const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
-    const hasWorked = sinceCleanup.some(
-      (stage) => mayWriteObjects(plan, stage) && !(isFirstAttempt && hasWrittenNothing(stage, summary)),
-    )
-    // Without a quorum, the stage that was running may be missing from the results.
-    const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
-    if (sinceCleanup.some((stage) => plan.stages[stage.sequence - 1]?.cleans && lacksDeletes(stage)))
-      return 'may have left objects'
-    if (hasWorked || mayHaveWorked) return amountOfAttempts(plan, summary, sinceCleanup)
-  }
-  if (cleanupAt < 0) return null
-
-  const unreached = unreachedAgents(plan, summary, cleanupAt)
-  if (unreached.length === 0) return null
-  // Where agents may have one storage, the others may have deleted everything.
-  // An agent that went on alone has run its own cleanup.
-  const wentOn = unreached.some((agent) => summary.stages.some((stage) => mayWorkOn(agent, stage)))
-  const isKnown = hasOwnFiles(plan, summary.agents) && !wentOn && !lacksReports(summary.stages[cleanupAt])
-  return `${isKnown ? amountOf(plan, summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
-}
-
-/** Tells whether a cleanup's figures may lack deletes. An agent that was cut off may still reach the storage, and delete without a report. */
-function lacksDeletes(cleanup: StageSummary): boolean {
-  const { absent, excluded } = cleanup
-  return lacksReports(cleanup) || absent.length > 0 || excluded.some(({ reason }) => reason !== 'failed')
-}
-
-/** A validation removes its probes, and no cleanup deletes what a command has written. */
-function mayWriteObjects({ stages }: Plan, { sequence }: StageSummary): boolean {
-  const planned = stages[sequence - 1]
-  return planned?.validates !== true && planned?.isCommand !== true
-}
-
-/** A stage gets these errors before it writes. With IN_USE, the objects there are another run's, and a cleanup would delete them. */
-const BEFORE_WRITING = ['IN_USE', 'NOT_MOUNTED']
-/** After these, nobody knows what the lanes have done. */
-const WITHOUT_FIGURES = ['LANE_LOST', 'FAILED']
-
-/** Tells whether each agent has failed before its first write, or has only had writes that never reached the storage. */
-function hasWrittenNothing(stage: StageSummary, { storage }: RunSummary): boolean {
-  const { agents, failures } = stage
-  if (lacksReports(stage) || agents.length === 0) return false
-
-  const wasRefused = agents.every(({ status, code = '', ops, lanes }) => {
-    const hadNoLanes = status === 'failed' && lanes === 0 && !WITHOUT_FIGURES.includes(code)
-    return ops.length === 0 && (BEFORE_WRITING.includes(code) || hadNoLanes)
-  })
-  if (wasRefused) return true
-
-  // On a file system, a write that fails may have created its file.
-  const isRemoteOnly = storage.every(({ uri }) => isRemote(uri))
-  const hasOnlyErrors = agents.every(
-    ({ ops, warmup }) => !warmup?.ops && ops.every(({ count, unanswered }) => count === 0 && !unanswered),
-  )
-  const wereTurnedAway = failures.every(({ classes }) =>
-    classes.every((one) => one === 'unreachable' || one === 'denied'),
-  )
-  return isRemoteOnly && hasOnlyErrors && failures.length > 0 && wereTurnedAway
-}
-
-/** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */
-function amountOfAttempts(plan: Plan, summary: RunSummary, stages: readonly StageSummary[]): string {
-  const { resumed = [], agents, status } = summary
-  const interrupted = resumed
-    .flatMap(({ interrupted, isClean }) => interrupted.map((one) => ({ ...one, isClean })))
-    .filter(({ sequence }) => stages.some((stage) => stage.sequence === sequence))
-
-  const unclean = interrupted.filter(({ isClean }) => !isClean)
-  if (unclean.some(({ sequence }) => plan.stages[sequence - 1]?.cleans)) return 'may have left objects'
-
-  // A resume undoes a workload, and a prepare that overwrites creates the same objects again.
-  const earlier = interrupted.flatMap(({ sequence, ops }) => {
-    const { prepares, cleans } = effectsAt(plan, sequence, agents)
-    return cleans !== undefined || prepares?.forceOverwrite === false ? ops : []
-  })
-  return amountOf(plan, stages, agents, status === 'quorum_lost' || unclean.length > 0, earlier)
-}
-
-function effectsAt({ stages }: Plan, sequence: number, agents: readonly string[]): ReturnType<typeof effectsOf> {
-  const work = stages[sequence - 1]?.workFor(agents[0] ?? '', agents)
-  return work === undefined ? {} : effectsOf(work)
-}
-
-/** Puts into a prepared tree replace its files, and add none. */
-function onlyReplaces(plan: Plan, { sequence, members }: StageSummary): boolean {
-  const { loads } = effectsAt(plan, sequence, members)
-  if (loads === undefined || loads.loggedOps != null) return false
-  return loads.ops.every((op) => op.op !== 'put' || possibleSources(op, loads).sets.length > 0)
-}
-
-/** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. `earlier`: that of earlier attempts. */
-function amountOf(
-  plan: Plan,
-  stages: readonly StageSummary[],
-  names: readonly string[],
-  hasGaps: boolean,
-  earlier: StageSummary['ops'] = [],
-): string {
-  const figures = stages.flatMap((stage) => {
-    const all = stage.agents.filter(({ name }) => names.includes(name)).flatMap(({ ops }) => ops)
-    return onlyReplaces(plan, stage) ? all.filter(({ op }) => op !== 'put') : all
-  })
-  const total = (kinds: readonly string[], field: 'count' | 'bytes'): number =>
-    sum([...earlier, ...figures], (one) => (kinds.includes(one.op) ? one[field] : 0))
-  const created = total(['put', 'copy'], 'count')
-  const objects = created - total(['delete'], 'count')
-  if (objects <= 0) return 'may have left objects'
-  const bytes = (total(['put', 'copy'], 'bytes') * objects) / created
-  const isShort =
-    hasGaps ||
-    stages.some((stage) => lacksReports(stage) || stage.agents.some(({ lateByMs }) => lateByMs !== undefined))
-  return `has left ${isShort ? 'at least' : 'about'} ${plural(objects, 'object')} (${formatBytes(bytes)})`
-}
-
+/** Returns the agents that were lost, and hadn't come back by the last stage. */
 function lostAgents({ stages }: RunSummary): string[] {
   const names = stages.flatMap(({ excluded }) =>
     excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'straggler'),
@@ -314,10 +172,6 @@ function neededAgents(plan: Plan, summary: RunSummary): string[] {
   const lost = lostAgents(summary)
   const others = summary.agents.filter((agent) => !lost.includes(agent))
   return hasOwnFiles(plan, summary.agents) ? lost : lost.filter((agent) => !isReached(agent, others, plan, summary))
-}
-
-function hasOwnFiles(plan: Plan, [agent = '']: readonly string[]): boolean {
-  return plan.claimFor(agent).sharing === 'isolated'
 }
 
 /** A cleanup that lacked agents is repeated with them. */
@@ -352,37 +206,4 @@ function cleanupWords(plan: string, end: Outcome, runId: string, command: Starte
   // A cleanup may have got fewer nodes than it has asked for.
   const nodes = command.cleanupRun === null ? agents : (command.nodes?.toString() ?? agents)
   return words(command.slurm ? { nodes } : command.kubernetes || !hasLauncher(command) ? { agents } : {})
-}
-
-/** The flags that choose the hosts and the storage of a run, and give access to them. */
-const PLACE_FLAGS = [
-  ...Object.keys(hosts),
-  'ssh',
-  'secretFile',
-  'envFile',
-  'allow',
-  'endpoint',
-  'insecure',
-  'proxy',
-  'vmIdentity',
-]
-
-/** The flags with which another run gets to the same storage, from any folder of this machine. */
-export function placeFlags(command: Options<'run'>): Parameters<typeof flagWords>[0] {
-  const { runAs, port, nodes, claim, storageClass, mount } = command
-  const given: Readonly<Record<string, unknown>> = command
-  const flags = run.flags
-    .filter(({ key }) => PLACE_FLAGS.includes(key))
-    .map(({ key, value }) => [
-      key,
-      value === 'FILE' && typeof given[key] === 'string' ? path.resolve(given[key]) : given[key],
-    ])
-  return {
-    ...Object.fromEntries(flags),
-    detach: false,
-    nodes: nodes?.toString() ?? null,
-    mount: claim === null && storageClass === null ? null : mount,
-    runAs: runAs === null ? null : `${runAs.uid}:${runAs.gid}`,
-    port: port === PORT_DEFAULT ? null : `${port}`,
-  }
 }

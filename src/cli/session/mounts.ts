@@ -1,6 +1,6 @@
 /** Keeps a mount whose server doesn't answer from holding the command. */
 
-import { statfs } from 'node:fs/promises'
+import { stat, statfs } from 'node:fs/promises'
 import { checkWritable } from '../../results/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
@@ -60,6 +60,12 @@ export async function checkAnswering(file: string): Promise<void> {
     file,
     statfs(file).catch(() => null),
   )
+}
+
+/** Tells whether this is a regular file, which can be read twice and without waiting, unlike a pipe. Throws MOUNT_HANGS. */
+export async function isFile(file: string): Promise<boolean> {
+  const looking = stat(file).catch(() => null)
+  return (await whileAnswering(file, looking))?.isFile() === true
 }
 
 /**

@@ -78,7 +78,7 @@ export interface Aftermath {
   /** That folder is gone. */
   isRemoved: boolean
   /** The run's own folders whose removal has failed. */
-  left?: readonly Leftover[]
+  readonly left: Leftover[]
 }
 
 /** What the last screen shows beside the results. No verdict depends on it. */
@@ -110,7 +110,7 @@ export type Heard = Outcome &
 
 /** Returns an aftermath to which a launcher can add. */
 export function newAftermath(): Aftermath {
-  return { steps: [], data: [], isRemoved: false }
+  return { steps: [], data: [], isRemoved: false, left: [] }
 }
 
 /** Returns the path of the result folder if that is whole, and otherwise null. */

@@ -5,8 +5,7 @@ import { kinds, type StageKind } from '../../plan/kinds/mod.ts'
 import { type Plan, type PlanStage, withLeftBehind } from '../../plan/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import { localPath } from '../../shared/schemes.ts'
-import type { Outcome } from './outcome.ts'
-import { lacksObjects } from './outcome.ts'
+import { lacksObjects, type Outcome } from './outcome.ts'
 import { hasCleaned, unreachedAgents } from './unreached.ts'
 
 export interface Left {

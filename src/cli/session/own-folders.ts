@@ -3,7 +3,6 @@
 import path from 'node:path'
 import { PacelineError } from '../../shared/errors.ts'
 import { atMost, untilAborted } from '../../shared/system/at-most.ts'
-import { describeFailure } from '../../shared/system/failure.ts'
 import { removeApart } from '../../shared/system/remove-apart.ts'
 import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
@@ -46,18 +45,6 @@ export async function removeOwnFolder(folder: string, isHurried = false): Promis
   if (isHurried || (await untilAborted(quitFromNow(), removed)) === 'late') {
     throw new PacelineError('MOUNT_HANGS', "its file system hasn't finished the removal yet")
   }
-}
-
-/** Deletes a run's own folders from this machine. Returns lines that say which of them are left, and how to remove those. */
-export async function removeHere(folders: readonly string[], isHurried: boolean): Promise<string[]> {
-  const lines: string[] = []
-  for (const folder of folders) {
-    await removeOwnFolder(folder, isHurried).catch((error: unknown) => {
-      const why = printable(describeFailure(error).message)
-      lines.push(`The test data couldn't be removed: ${why}. To remove it:`, `  ${removalCommand([folder])}`)
-    })
-  }
-  return lines
 }
 
 /** Returns the shell command with which the user can delete these folders. */

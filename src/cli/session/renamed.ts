@@ -4,7 +4,7 @@ import { localPath } from '../../shared/schemes.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
 import { putNames } from '../../work/objects/collections.ts'
 import { placesOf } from '../../work/objects/glob.ts'
-import { commandLine } from './leftovers.ts'
+import { commandLine } from './command-lines.ts'
 import type { Outcome } from './outcome.ts'
 import { lacksReports } from './unreached.ts'
 

@@ -54,7 +54,7 @@ export async function settle(heard: Heard, learned: Learned, quit?: AbortSignal)
     disagreement: logs?.decisions.disagreement ?? null,
   }
   const hasNews = learned.hasLateWork === true || facts.stopped.length > 0 || worsensVerdict(facts)
-  const rebuilt = dir !== null && hasNews ? await rebuildFolder(dir, facts, quit) : null
+  const rebuilt = dir !== null && hasNews ? await addToFolder(dir, facts, quit) : null
   if (dir !== null && !hasNews && logs !== undefined) await writeReport(dir).catch(warnOfUpdate)
   if (rebuilt === null && learned.hasLateWork)
     say(`"paceline report ${dir}" adds the work that missed the end of the plan`)
@@ -88,15 +88,23 @@ function worsensVerdict({ left, disagreement }: LateFacts): boolean {
 }
 
 /** Returns the new summary. Null if the user quits, or after a warning: the folder then stays as it was. */
-async function rebuildFolder(dir: string, facts: LateFacts, quit?: AbortSignal): Promise<RunSummary | null> {
-  const rebuilding = rebuildWithLateFacts(dir, facts)
-    .then((summary) => writeReport(dir, summary).then(() => summary))
-    .catch(warnOfUpdate)
+async function addToFolder(dir: string, facts: LateFacts, quit?: AbortSignal): Promise<RunSummary | null> {
+  const rebuilding = remakeFolder(dir, facts).catch(warnOfUpdate)
   // The folder must not keep a better verdict than the last screen.
   if (quit === undefined || worsensVerdict(facts)) return await rebuilding
 
   const summary = await waitOrQuit(() => 'updating the results', rebuilding, quit)
   return summary === 'late' ? null : summary
+}
+
+/**
+ * Makes the tables and the report of a result folder again from the files that it has, and returns its summary. Without new `facts` or new
+ * work, its verdict stands. Throws ResultsError.
+ */
+export async function remakeFolder(dir: string, facts?: LateFacts): Promise<RunSummary> {
+  const summary = await (facts === undefined ? rebuildResults(dir) : rebuildWithLateFacts(dir, facts))
+  await writeReport(dir, summary)
+  return summary
 }
 
 /** The results are whole already, so a failure must not cost the last screen. */
@@ -135,8 +143,7 @@ export async function addKeptRows(end: Outcome, quit: AbortSignal): Promise<void
   const slow = `adding every row of perf_log.interval to the logs and the report. After Ctrl-C, ${again} does that`
   using _telling = setTimeout(() => say(slow), TELL_AFTER_MS)
   const adding = async (): Promise<void> => {
-    const summary = await rebuildResults(dir)
-    await writeReport(dir, summary)
+    const summary = await remakeFolder(dir)
     // The last screen has counted the events of the joined rows.
     const more = (summary.events?.length ?? 0) - (end.summary?.events?.length ?? 0)
     if (more > 0) say(`The rows of perf_log.interval show ${plural(more, 'more event')}. The report lists them`)

@@ -56,6 +56,10 @@ export class LiveBlock {
     this.#stream.write(`${ERASE}${lines}${this.#open ? this.#drawn() : ''}`)
   }
 
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
   /** Erases the block and shows the cursor again. */
   close(): void {
     if (!this.#open) return

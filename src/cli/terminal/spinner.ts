@@ -15,9 +15,11 @@ export function spinnerAt(now: number): string {
   return FRAMES[Math.floor(now / FRAME_MS) % FRAMES.length] ?? ''
 }
 
-/** Shows `text` with a spinner on a terminal, until `close` removes the line. */
-export function showSpinner(stream: TerminalStream, text: string): { close(): void } {
-  return spinningBlock(stream, text)
+/** Shows `text` with a spinner on a terminal, until the line is closed or disposed. */
+export function showSpinner(stream: TerminalStream, text: string): LiveBlock {
+  const block = new LiveBlock(stream, (width) => [clip(`${spinnerAt(Date.now())} ${text}`, width)])
+  block.redraw()
+  return block
 }
 
 /**
@@ -30,13 +32,12 @@ export async function sayWhile<T>(text: string, work: Promise<T>): Promise<T> {
     return await work
   }
 
-  const block = spinningBlock(process.stderr, text)
+  using block = showSpinner(process.stderr, text)
   sayThrough((lines) => block.print(lines))
   try {
     return await work
   } finally {
     sayThrough(null)
-    block.close()
   }
 }
 
@@ -45,10 +46,4 @@ export async function waitOrQuit<T>(what: () => string, work: Promise<T>, quit: 
   const result = await atMost(TELL_AFTER_MS, work, quit)
   if (result !== 'late' || quit.aborted) return result
   return await sayWhile(`${what()}; press Ctrl-C to quit now`, untilAborted(quit, work))
-}
-
-function spinningBlock(stream: TerminalStream, text: string): LiveBlock {
-  const block = new LiveBlock(stream, (width) => [clip(`${spinnerAt(Date.now())} ${text}`, width)])
-  block.redraw()
-  return block
 }

@@ -3,8 +3,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { StartProgress } from '../../../src/cli/launch/kubernetes/pod-start.ts'
 import { leavePeers, type PeerToLeave } from '../../../src/cli/launch/leave.ts'
-import type { Outcome } from '../../../src/cli/session/outcome.ts'
-import { newAftermath } from '../../../src/cli/session/outcome.ts'
+import { newAftermath, type Outcome } from '../../../src/cli/session/outcome.ts'
 
 afterEach(() => vi.useRealTimers())
 

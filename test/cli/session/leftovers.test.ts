@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
-import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
+import type { Started } from '../../../src/cli/session/command-lines.ts'
+import { describeLeftovers } from '../../../src/cli/session/leftovers.ts'
 import { quitBy } from '../../../src/cli/session/outcome.ts'
 import type { RunSummary, StageSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'

@@ -11,7 +11,7 @@ import type { FlagSpec, Options } from '../../arguments/command-table.ts'
 import { type ListFlag, load } from '../../arguments/load-command.ts'
 import { type LoadOp, type Phase, phaseText } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
-import { commandLine, srunWords } from '../../session/leftovers.ts'
+import { commandLine, srunWords } from '../../session/command-lines.ts'
 import type { Target } from '../own-target.ts'
 
 export type LoadLine = Options<'load'>

@@ -1,7 +1,7 @@
 /** The line as results keep it. They are passed on, so it has no secrets. Pure. */
 
 import { settingText } from '../../../plan/language/set-flag.ts'
-import { commandLine } from '../../session/leftovers.ts'
+import { commandLine } from '../../session/command-lines.ts'
 
 const CHARS_MAX = 4000
 /** Their values are shell commands. */

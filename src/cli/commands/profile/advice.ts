@@ -5,10 +5,9 @@ import { formatBytes, withoutZeros } from '../../../shared/format.ts'
 import { isFull } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { sizeText } from '../../../shared/quantities.ts'
-import { shellWord } from '../../../shared/width.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
-import { placeFlags } from '../../session/leftovers.ts'
+import { commandLine, placeFlags } from '../../session/command-lines.ts'
 import type { Outcome } from '../../session/outcome.ts'
 
 const MIB = 2 ** 20
@@ -59,7 +58,7 @@ export function adviceOnProfile({ summary, results }: Outcome, command: Options<
     return [
       ...(hasPeak ? ['A bucket with versions would also keep all that peak-write puts, which can exceed --size.'] : []),
       'To measure anyway, and leave all data of the profile in the bucket:',
-      `  ${words.map(shellWord).join(' ')}`,
+      commandLine(words),
     ]
   }
   const isRefused = summary?.stages.some(({ failures }) => failures.some((one) => one.isFull))

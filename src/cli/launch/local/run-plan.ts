@@ -132,16 +132,20 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
 
   const orderly = new AbortController()
   using _onAbort = addAbortListener(signal, () => orderly.abort(new Stopped('program')))
-  const end = await runOnLocalPeers(command, plan, null, {
-    stop: { orderly: orderly.signal, atOnce: new AbortController().signal },
-    noted: {
-      note: {
-        origin: { version: ownVersion(), label: options.label, ...(command.runId === null && { isNewRun: true }) },
-      },
+  const origin = {
+    version: ownVersion(),
+    label: options.label,
+    ...(command.runId === null && { isNewRun: true as const }),
+  }
+  const onEvent = options.onEvent && ((event: RunEvent) => void tell(options.onEvent, event))
+  const end = await runOnLocalPeers(
+    { command, plan, secret: null, ownFolders: [], onEvent },
+    {
+      stop: { orderly: orderly.signal, atOnce: new AbortController().signal },
+      noted: { note: { origin } },
+      onView: (view) => void tell(options.onProgress, progressOf(view)),
     },
-    onView: (view) => void tell(options.onProgress, progressOf(view)),
-    onEvent: options.onEvent && ((event) => void tell(options.onEvent, event)),
-  })
+  )
   signal.throwIfAborted()
 
   const { summary, exit } = end

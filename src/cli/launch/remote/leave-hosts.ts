@@ -127,7 +127,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
         ? `The storage of ${names} may still have the test data. To remove it, run this there:`
         : `The other hosts have removed the test data. If ${names} left more, run this there:`
     aftermath.data.push(what, `  ${removal}`)
-    if (refused.size > 0) aftermath.left = [...refused].map(leftFolder)
+    aftermath.left.push(...[...refused].map(leftFolder))
   }
 }
 

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords, parseCommandLine } from '../../arguments/parse-arguments.ts'
-import { placeFlags } from '../../session/leftovers.ts'
+import { placeFlags } from '../../session/command-lines.ts'
 import { isOwnFolder } from '../../session/own-folders.ts'
 
 export interface HowStarted {

@@ -83,7 +83,7 @@ interface OtherNode {
 function noteNodes(nodes: readonly OtherNode[], ownFolders: readonly string[], aftermath: Aftermath): void {
   const note = (folders: readonly string[], sentence: string): void => {
     aftermath.data.push(`${sentence} To remove it, run this there:`, `  ${removalCommand(folders)}`)
-    aftermath.left = [...(aftermath.left ?? []), ...folders.map(leftFolder)]
+    aftermath.left.push(...folders.map(leftFolder))
   }
 
   const keeping = nodes.filter(({ left = [] }) => left.length > 0).map(({ target }) => target)
@@ -94,5 +94,5 @@ function noteNodes(nodes: readonly OtherNode[], ownFolders: readonly string[], a
   if (silent.length > 0)
     note(ownFolders, `No word has come from ${someOf(silent)}, so the test data may still be there.`)
 
-  aftermath.isRemoved = aftermath.left === undefined
+  aftermath.isRemoved = aftermath.left.length === 0
 }

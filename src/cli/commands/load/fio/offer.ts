@@ -3,7 +3,7 @@
 import { usageError } from '../../../../shared/errors.ts'
 import { printable } from '../../../../shared/width.ts'
 import { parseCommandLine } from '../../../arguments/parse-arguments.ts'
-import { commandLine } from '../../../session/leftovers.ts'
+import { commandLine } from '../../../session/command-lines.ts'
 import { FioJob } from './job.ts'
 import { placeOf } from './place.ts'
 import { requestsOf } from './requests.ts'
