@@ -37,7 +37,8 @@ distributed:
   writeFileSync(file, plan)
   const before = await run('first', ['run', file])
   const results = path.join(cluster.folder, 'first', readdirSync(path.join(cluster.folder, 'first'))[0] ?? '')
-  const after = await run('second', ['replay', results, '--speed', 'max', '--target', `${cluster.target}new/`])
+  const replay = ['replay', results, '--speed', 'max', '--target', `${cluster.target}new/`]
+  const after = await run('second', [...replay, '--existing'])
   expect(countsOf(after)).toEqual(countsOf(before))
   expect(readdirSync(`${cluster.folder}/data/new/n`).sort()).toEqual(readdirSync(`${cluster.folder}/data/old/n`).sort())
 })

@@ -60,7 +60,6 @@ import {
   size,
   speed,
   toggle,
-  uriPrefix,
 } from './flags.ts'
 import { load } from './load-command.ts'
 import { copyCounts, shellText } from './load-values.ts'
@@ -166,7 +165,7 @@ const replay = command({
     speed: optional('FACTOR', speed, '2 is twice the logged speed, and max is as fast as possible (default: 1)'),
     target: optional(
       'URI',
-      uriPrefix,
+      place,
       'the folder or bucket to replay on. The replay works in a new subfolder, and deletes it at the end (default: the paths recorded in the log, which needs --allow to write)',
     ),
     copies: optional(

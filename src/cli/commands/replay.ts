@@ -15,7 +15,7 @@ import { launch } from '../launch/launch.ts'
 import { launchInOwnFolder } from '../launch/own-folder.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { ownFolderIn } from '../session/own-folders.ts'
-import { badTarget, chooseTarget, writableDisk } from './own-target.ts'
+import { badTarget, chooseTarget, folderOf, writableDisk } from './own-target.ts'
 
 type Command = Options<'replay'>
 
@@ -28,7 +28,8 @@ interface Log {
 }
 
 /** Runs `paceline replay`, and returns the exit code. A log that can't be played is refused before any agent starts. */
-export async function replayLog(command: Command): Promise<number> {
+export async function replayLog(typed: Command): Promise<number> {
+  const command = { ...typed, target: fullTarget(typed), set: typed.set.map(inItsStage) }
   const log = await lookAtLog(command)
   checkFlags(command, log)
 
@@ -38,6 +39,18 @@ export async function replayLog(command: Command): Promise<number> {
   if (!hasOwnFolder || (storesNothing && copies === null)) return await replayInPlace(command, log)
   return await replayInOwnFolder(command, log, target)
 }
+
+/** Throws BAD_TARGET for an unknown scheme, or a relative path on other hosts. */
+function fullTarget(command: Command): string | null {
+  const { target } = command
+  if (target === null || (kindOf(target) ?? 'files') !== 'files') return target
+
+  const folder = folderOf('replay on', target, runsHere(command))
+  return target.includes('://') ? target : folder
+}
+
+/** Limits belong to the stage that plays the log. */
+const inItsStage = (setting: string): string => setting.replace(/^\s*(?=expect\b)/, 'stages.replay.')
 
 async function lookAtLog(command: Command): Promise<Log> {
   const file = path.resolve(command.log)

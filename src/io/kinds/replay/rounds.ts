@@ -47,7 +47,7 @@ export class Rounds {
 }
 
 /** Returns the folder of a copy, below that of its step. */
-export const folderOfCopy = (copy: number): string => `${copy + 1}/`
+export const folderOfCopy = (copy: number): string => `copy-${copy + 1}/`
 
 /** The names of a log in all its copies. They take no more memory than those of one. */
 export class CopiedNames implements Names {

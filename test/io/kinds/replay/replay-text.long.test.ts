@@ -158,9 +158,9 @@ describe('a log from a spreadsheet', () => {
     expect(files.map((name) => [name, sizeOf(name)])).toEqual([['a,b', 4096]])
   })
 
-  it('gives a warning if puts have no sizes', async () => {
+  it('is refused if puts have no sizes', async () => {
     const { result } = await replayed(`op\tamount\tfile\tstart\nPUT\t4096\tfile:///old/a\t${TIME}\n`)
-    expect(result.warnings).toEqual(['The log has no column "bytes", so 1 put wrote 0 bytes'])
+    expect(result).toMatchObject({ code: 'BAD_LOG', reason: expect.stringContaining('--put-size') })
   })
 
   it.each([

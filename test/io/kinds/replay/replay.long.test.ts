@@ -245,7 +245,7 @@ describe('logs of other tools', () => {
   })
 
   it.each([
-    ['a plan', ['target: file:///x/'], {}, /isn't an operation log .* names no column op, file, start/],
+    ['a plan', ['target: file:///x/'], {}, /isn't in a format that a replay knows.* names no column op, file, start/],
     ['nothing to repeat', [head], {}, /has no operations that could be repeated/],
     ['names without a place', [head, row('GET', 1, 'http://h', 'x', 1)], {}, /doesn't say where x is: add a target/],
     [
@@ -270,11 +270,11 @@ describe('logs of other tools', () => {
     expect(result).toMatchObject({ status: 'failed', code: 'BAD_LOG', reason: expect.stringMatching(message) })
   })
 
-  it('lead nowhere that the operator does not allow', async () => {
+  it('lead nowhere outside the target', async () => {
     const rows = [row('PUT', 5, 'file://', '/old/x/../../../out', 1), row('PUT', 5, 'file://', '/old/x/in', 2)]
     const { folder, result } = await replayed(rows, { from: 'file:///old/', target: 'to/' })
-    expect(countOf(result, 'put')).toMatchObject({ count: 1, errors: 1 })
-    expect(result.errorSamples[0]?.message).toMatch(/not allowed|isn't allowed/)
+    expect(countOf(result, 'put')).toMatchObject({ count: 2, errors: 0 })
+    expect(readdirSync(`${folder}/to/x`).sort()).toEqual(['%2E%2E', 'in'])
     expect(readdirSync(folder).sort()).toEqual(['log.csv.zst', 'to'])
   })
 
