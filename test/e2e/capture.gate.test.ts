@@ -43,10 +43,11 @@ const CALLS = [...[1, 2, 3].flatMap(TRANSACTION), 'pwrite64 d/log 4 0', 'pwrite6
 function callsIn(trace: string, copy: string): string[] {
   const calls = trace
     .split('\n')
-    .filter((line) => line.includes(`/${copy}/`))
+    .filter((line) => line.includes(copy))
     .map((line) => {
       const name = /^\d+ +([a-z]+(?:64)?)/.exec(line)?.[1]?.replace(/at$/, '')
-      const files = [...line.matchAll(new RegExp(`/${copy}/([\\w/]+)`, 'g'))].map(([, file]) => file)
+      // A name is the path of an open file, or follows its folder.
+      const files = [...line.matchAll(new RegExp(`${copy}(?:/|>, ")([\\w/]+)`, 'g'))].map(([, file]) => file)
       return [name, ...files, ...(/, (\d+), (\d+)/.exec(line)?.slice(1) ?? [])].join(' ')
     })
   const first = calls.findIndex((call) => call.startsWith('pread64'))
@@ -78,7 +79,7 @@ describe.skipIf(!hasStrace)('a captured program', () => {
       )
 
       const traced = 'trace=pread64,pwrite64,fsync,fdatasync,?unlink,unlinkat,?rename,?renameat,renameat2'
-      const prefix = ['strace', '-f', '--seccomp-bpf', '-y', '-s', '0', '-e', traced, '-o', 'trace']
+      const prefix = ['strace', '-f', '-z', '--seccomp-bpf', '-y', '-s', '0', '-e', traced, '-o', 'trace']
       const replay = cluster.command(['replay', 'app.log', '--target', 'data', '--copies', '2'], { runtime, prefix })
       expect((await replay.ended).code, replay.stdout + replay.stderr).toBe(0)
 
@@ -97,7 +98,7 @@ describe.skipIf(!hasStrace)('a captured program', () => {
 
     const replay = cluster.command(['replay', 'app.log', '--target', 'data', '--speed', 'max'])
     expect((await replay.ended).code, replay.stdout + replay.stderr).toBe(0)
-    expect(replay.stdout).toMatch(/^ +write /m)
+    expect(replay.stdout).toContain('write (1 x ')
   })
 
   it('is told how to get strace', async () => {

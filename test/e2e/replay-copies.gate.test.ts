@@ -1,6 +1,6 @@
 /** `paceline replay --copies` with a server's log, on an empty bucket. */
 
-import { readdirSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
@@ -77,11 +77,17 @@ it('Ctrl-C during the play leaves nothing in the bucket', async () => {
 it('a lost agent leaves nothing in the bucket, and its copies count for nothing', async () => {
   await using cluster = await Cluster.create()
   await using bucket = await Bucket.start()
-  const program = replay(cluster, bucket, '--copies 3 --agents 3 --kill agent-2@replay-setup')
+  const hasPut = Promise.withResolvers<void>()
+  bucket.onServed = ({ name }) => void (name.endsWith('new-4') && hasPut.resolve())
+  const program = replay(cluster, bucket, '--copies 3 --agents 3', LOG + lineOf(5, 'GET /site/old-1', 1001))
+
+  await hasPut.promise
+  const { pid } = program.process
+  const agents = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
+  process.kill(Number(agents.at(-1)), 'SIGKILL')
 
   expect((await program.ended).code, program.stdout + program.stderr).not.toBe(0)
   expect(program.stdout).not.toMatch(/PASSED|DATA LOST/)
-  expect(bucket.served('put').some(({ name }) => name.endsWith('old-1'))).toBe(true)
   expect(bucket.names()).toEqual([])
 })
 
@@ -95,5 +101,7 @@ it('a sweep names the most copies that a storage of known capacity keeps up with
   const program = replay(cluster, bucket, '--copies 1,4,8 --set expect.copies_above=3', log)
 
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
-  expect(program.stdout).toContain('The storage keeps up with 4 copies, but not with 8')
+  expect(program.stdout).toContain('The storage keeps up with 4 copies')
+  const steps = (await summaryOf(cluster)).stages.flatMap(({ replayed }) => replayed?.keepsUp ?? [])
+  expect(steps).toEqual([true, true, false])
 })

@@ -1,11 +1,13 @@
 /** Findings of a replay: how long its copies took, and how many of them the storage keeps up with. Pure. */
 
 import { z } from 'zod'
-import { formatCount, formatSeconds } from '../../../shared/format.ts'
+import { formatCount, formatMicroseconds, formatMilliseconds, formatSeconds } from '../../../shared/format.ts'
 import { type AgentResult, type Findings, ofWholeStage, type StageWith, type ValuesIn } from '../../findings.ts'
 
 /** The storage keeps up if the replay takes at most this many times as long as the recording. */
 const SLOWER_MAX = 1.1
+/** The last screen names this many kinds of operations. The report has all. */
+const NAMED_OPS = 3
 const TYPES = ['replay', 'replay_copies']
 
 const number = z.number()
@@ -44,6 +46,7 @@ export const replay = {
       isRate: true,
       ofStage: ofWholeStage(({ replayed }) => replayed?.seconds),
       cells,
+      sentences,
     },
   },
   answer,
@@ -68,7 +71,22 @@ function join(agents: readonly AgentResult[]): Own {
 }
 
 function cells({ replayed }: ReplayStage): Record<string, string> {
-  return replayed?.recordedSeconds == null ? {} : { recorded: formatSeconds(replayed.recordedSeconds) }
+  return replayed?.recordedSeconds == null ? {} : { recorded: timeText(replayed.recordedSeconds) }
+}
+
+/** Names the kinds of operations that took the most time in all. */
+function sentences([stage]: readonly ReplayStage[]): string[] {
+  const ops = stage?.ops.filter(({ count }) => count > 0) ?? []
+  if (ops.length < 2) return []
+
+  const slowest = ops.toSorted((a, b) => b.count * b.meanUs - a.count * a.meanUs).slice(0, NAMED_OPS)
+  const texts = slowest.map(({ op, count, meanUs }) => `${op} (${formatCount(count)} x ${formatMicroseconds(meanUs)})`)
+  return [`Most of the storage's time went to ${texts.join(', ')}`]
+}
+
+/** A captured program may take less than a millisecond. */
+function timeText(seconds: number): string {
+  return seconds < 1 ? formatMilliseconds(1000 * seconds) : formatSeconds(seconds)
 }
 
 /** Says up to which number of copies the storage keeps up. For one number, it compares the time with that of the recording. */
@@ -79,7 +97,7 @@ function answer(iterations: readonly ReplayStage[]): string {
   const [first] = played
   if (first === undefined) return ''
   if (played.length === 1) {
-    const times = `${formatSeconds(first.seconds)}, against ${formatSeconds(first.recordedSeconds ?? 0)} when it was recorded`
+    const times = `${timeText(first.seconds)}, against ${timeText(first.recordedSeconds ?? 0)} when it was recorded`
     return `The replay${first.copies === 1 ? '' : ` of ${copiesText(first.copies)}`} took ${times}`
   }
 
@@ -88,7 +106,7 @@ function answer(iterations: readonly ReplayStage[]): string {
   if (!Number.isFinite(next)) return `The storage keeps up with ${copiesText(most)}, the most that were tried`
 
   const isOfClient = iterations.some(
-    ({ replayed, causes }) => replayed?.copies === next && causes.some(({ code }) => code === 'CPU_SATURATED'),
+    ({ replayed, causes }) => replayed?.copies === next && causes.some(({ code }) => code.startsWith('CPU_SATURATED')),
   )
   if (isOfClient) {
     const known = most === 0 ? '' : `The storage keeps up with ${copiesText(most)}. `
