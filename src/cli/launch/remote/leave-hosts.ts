@@ -100,6 +100,8 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const gone = left.length === 0 ? [] : await launcher.goneOf(left)
   const kept = left.filter((target) => !gone.includes(target))
   const targets = peers.map(({ at }) => at.host.target)
+  // Slurm would have to kill the job steps of the helpers.
+  await Promise.all(peers.map(({ at }) => at.host.idle?.end()))
   await launcher.release(kept)
   await forgetPeers(
     runId,

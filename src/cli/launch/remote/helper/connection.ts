@@ -8,7 +8,7 @@ import { BROKEN_OFF, type Host, printedBy, type Script, type ScriptEnd, watchScr
 import { type FileHeader, IDLE_MS, type Reply, type Request, replySchema } from './requests.ts'
 
 /** How long a helper gets to end after its input has. */
-const END_MS = 1000
+const END_MS = 2000
 
 const MISSING = 'missing '
 
