@@ -1,6 +1,6 @@
 /** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others or for a lease. */
 
-import { type Lease, now, sleep } from '../io/mod.ts'
+import { type Lease, now, Scope, sleep } from '../io/mod.ts'
 import type { ArmedStage } from '../work/types.ts'
 
 /**
@@ -14,36 +14,35 @@ export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease
   const limit = new AbortController()
   let leftMs = timeoutMs
 
-  /** The time counts from `from`, until the returned function is first called. */
-  const startClock = (from: number): (() => void) => {
-    const stopped = new AbortController()
+  /** The time counts from `from`, until the clock is stopped or disposed. */
+  const startClock = (from: number): Scope => {
+    const clock = new Scope()
     const lapsedBefore = lease.lapsedMs
     const spentMs = (): number => now() - from - (lease.lapsedMs - lapsedBefore)
     const runOut = async (): Promise<void> => {
       do {
-        await sleep(leftMs - spentMs(), stopped.signal)
-        await lease.untilValid(stopped.signal)
+        await sleep(leftMs - spentMs(), clock.signal)
+        await lease.untilValid(clock.signal)
       } while (spentMs() < leftMs)
-      if (!stopped.signal.aborted) limit.abort(new Error(reason))
+      if (!clock.signal.aborted) limit.abort(new Error(reason))
     }
 
     runOut().catch(() => {})
-    return () => {
-      if (!stopped.signal.aborted) leftMs -= spentMs()
-      stopped.abort()
-    }
+    clock.signal.addEventListener('abort', () => {
+      leftMs -= spentMs()
+    })
+    return clock
   }
 
   return {
     finishArming: async (options) => {
-      const stopClock = startClock(now())
+      using clock = startClock(now())
       const signal = AbortSignal.any([options.signal, limit.signal])
-      return await stage.finishArming({ ...options, signal, onAllListed: stopClock }).finally(stopClock)
+      return await stage.finishArming({ ...options, signal, onAllListed: () => clock.end() })
     },
     run: async (options) => {
-      const stopClock = startClock(Math.max(now(), options.startAt))
-      const signal = AbortSignal.any([options.signal, limit.signal])
-      const result = await stage.run({ ...options, signal }).finally(stopClock)
+      using _clock = startClock(Math.max(now(), options.startAt))
+      const result = await stage.run({ ...options, signal: AbortSignal.any([options.signal, limit.signal]) })
       const wasEnded = limit.signal.aborted && !options.signal.aborted && result.status === 'failed'
       return wasEnded ? { ...result, code: 'STAGE_TIMED_OUT', reason } : result
     },

@@ -1,10 +1,8 @@
-/** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
+/** Watches the lanes of a running stage from their start, reports their progress, and builds the result. */
 
-import { addAbortListener } from 'node:events'
-import { codeOf, IoError, type IoErrorCode, messageOf } from '../../../shared/io-errors.ts'
-import { atMost } from '../../../shared/system/at-most.ts'
-import { hasJobs, isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../../work/lanes/lane-plan.ts'
-import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
+import { IoError, type IoErrorCode, messageOf } from '../../../shared/io-errors.ts'
+import { hasJobs, isPaced, spreadsEvenly, UNTIMED } from '../../../work/lanes/lane-plan.ts'
+import { LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { OPS } from '../../../work/operations.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
 import { editionBits, withSoFar } from '../../../work/results/editions.ts'
@@ -12,13 +10,12 @@ import { type CpuRoom, distinctTls } from '../../../work/results/evidence.ts'
 import { coarsenedShare } from '../../../work/results/histogram.ts'
 import { failResult, plainResult } from '../../../work/results/result.ts'
 import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../../../work/types.ts'
-import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
+import { type Board, CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import { hasLargeTransfers } from '../../lanes/huge-pages.ts'
 import type { Launched } from '../../lanes/launched.ts'
-import { now, sleep } from '../../system/clock.ts'
+import { now } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
-import { Scope } from '../../system/disposables.ts'
 import type { CacheEvidenceWatch } from '../meters/cache-evidence.ts'
 import type { Device } from '../meters/devices.ts'
 import {
@@ -42,16 +39,7 @@ import { measureTraffic } from '../meters/traffic.ts'
 import { unsentOf, withUnsent } from '../meters/unsent.ts'
 import { type BusyThread, cpuLimits, threadLimits } from '../meters/warnings.ts'
 import { AFTER_SAMPLE_MS, cacheReading } from '../running/editor.ts'
-import { GRACE_MS, untilCallHangs, untilServerIsSilent } from './standstill.ts'
-
-/** How long a thread may take to give up lanes that hang, ms. */
-const GIVE_UP_MS = 200
-const PLACES_NAMED_MAX = 3
-
-interface LaneFailure {
-  readonly code: string
-  readonly message: string
-}
+import { LaneEnds } from './lane-ends.ts'
 
 /** What the kind of stage says about its lanes. */
 export interface WatchRules {
@@ -67,7 +55,7 @@ export interface WatchRules {
   readonly cacheEvidence?: CacheEvidenceWatch | undefined
 }
 
-/** Starts the launched lanes of a stage, reports their progress, gives up lanes that hang, and builds this agent's result. */
+/** Starts the launched lanes of a stage, reports their progress, and builds this agent's result. */
 export class LaneWatch {
   readonly #launched: Launched
   readonly #boards: readonly Board[]
@@ -77,9 +65,8 @@ export class LaneWatch {
   readonly #cacheEvidence: WatchRules['cacheEvidence']
   readonly #usualOp: OpName
   readonly #onHalfway: WatchRules['onHalfway']
-  readonly #diagnostics: AgentCause[] = []
   readonly #facts: FactsOfThreads
-  #failure: LaneFailure | null = null
+  readonly #ends: LaneEnds
   /** Whether an earlier look has seen the start of a lane. */
   #startSeen = false
   /**
@@ -104,6 +91,7 @@ export class LaneWatch {
     this.#usualOp = usualOp
     this.#onHalfway = onHalfway
     this.#facts = new FactsOfThreads(threads.length)
+    this.#ends = new LaneEnds(launched, this.#facts)
     this.#meter = new StageMeter({
       boards,
       target: this.#target,
@@ -122,14 +110,18 @@ export class LaneWatch {
    * part of the result.
    */
   async run(options: RunOptions): Promise<StageResult> {
-    const [launched, meter, { signal, draft }] = [this.#launched, this.#meter, options]
+    const launched = this.#launched
+    const meter = this.#meter
+    const { signal, draft } = options
     launched.onError = (thread, error) => {
       this.#facts.hearError(thread, error)
       if (error.class === 'wrong_data') draft?.urge()
     }
     launched.onNews = (thread, facts) => this.#facts.hear(thread, facts, now())
     const { devices, connections } = this.#target
-    let [traffic, room] = [measureTraffic(devices, { connections }), measureRoom()]
+    let traffic = measureTraffic(devices, { connections })
+    let room = measureRoom()
+
     const startAt = Math.max(options.startAt, now())
     launched.start(startAt)
     meter.start(startAt, options)
@@ -144,7 +136,7 @@ export class LaneWatch {
       room = measureRoom()
       return null
     })
-    const { durationMs } = this.#load
+    const { durationMs, takesLastLook } = this.#load
     // Lanes on files bring their counters up to date just before each reading.
     meter.callAt(durationMs === null ? null : since + Math.round(durationMs / 2 / READING_MS) * READING_MS, (at) => {
       this.#onHalfway?.(since + (durationMs ?? 0) - at)
@@ -167,7 +159,8 @@ export class LaneWatch {
       this.#withFailure(meter.soFar({ ...this.#soFar(startAt), ...evidence(roomSoFar()) }), signal)
     draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
 
-    await this.#finish(startAt, options)
+    const lastLookMs = takesLastLook === true ? LAST_LOOK_MS : 0
+    await this.#ends.wait(durationMs === null ? null : since + durationMs + lastLookMs, options)
     this.#tellStart(options, true)
     const measured = meter.finish(() => ({ ...evidence(room()), ...this.#result(startAt, this.#boards, 0) }))
     const result = this.#withFailure(measured, signal)
@@ -199,14 +192,14 @@ export class LaneWatch {
   #withLimits(result: StageResult): StageResult {
     const ofThreads = this.#facts.all.flatMap(({ diagnostics }) => diagnostics)
     const limits = [...threadLimits(this.#threads, result), ...cpuLimits(result), this.#deputyLimit()]
-    return withCauses(result, [...this.#diagnostics, ...ofThreads, ...limits])
+    return withCauses(result, [...this.#ends.warnings, ...ofThreads, ...limits])
   }
 
   /** Marks a result as failed if the stage was cancelled or a lane has failed. */
   #withFailure(result: StageResult, signal: AbortSignal): StageResult {
     if (signal.aborted)
       return failResult(result, new IoError('CANCELLED', `The stage was cancelled${reasonOf(signal)}`))
-    const failure = this.#failure ?? this.#facts.all.find((facts) => facts.failure !== null)?.failure ?? null
+    const failure = this.#ends.failure ?? this.#facts.all.find((facts) => facts.failure !== null)?.failure ?? null
     return failure === null ? result : failResult(result, new IoError(failure.code as IoErrorCode, failure.message))
   }
 
@@ -240,96 +233,6 @@ export class LaneWatch {
     this.#startedAt = Math.min(...starts)
     options.onStarted?.(this.#startedAt)
     return true
-  }
-
-  /** Resolves when all lanes have ended or were abandoned. */
-  async #finish(startAt: number, options: RunOptions): Promise<void> {
-    const ended = Promise.all(this.#launched.done.map((done, thread) => this.#collect(done, thread)))
-    using _stopping = addAbortListener(options.signal, () => this.#launched.stop())
-    using patience = new Scope()
-    const late = this.#untilTooLate(startAt, options, patience.signal).then(
-      () => true,
-      () => false,
-    )
-    const isLate = await Promise.race([ended.then(() => false), late])
-    patience.end()
-    if (isLate) await this.#giveUp(ended)
-  }
-
-  /** Waits for a thread to end, and keeps its final facts. If the thread is lost, it stops all lanes. */
-  async #collect(done: Launched['done'][number], thread: number): Promise<void> {
-    try {
-      const facts = await done
-      this.#facts.hear(thread, facts, Number.POSITIVE_INFINITY)
-      this.#failure ??= facts.failure
-    } catch (error) {
-      // The lane is lost, but its results aren't. The stage has failed, so the other lanes can stop.
-      this.#failure ??= { code: codeOf(error), message: messageOf(error) }
-      this.#launched.stop()
-    }
-  }
-
-  /** Resolves some time after a cancellation, or when lanes stand still. */
-  async #untilTooLate(
-    startAt: number,
-    { signal, hasFaults = () => false }: RunOptions,
-    patience: AbortSignal,
-  ): Promise<void> {
-    const cancelled = sleep(Number.POSITIVE_INFINITY, AbortSignal.any([signal, patience])).catch(() => {})
-    const candidates = [cancelled.then(() => sleep(ABORT_GRACE_MS, patience))]
-    const launched = this.#launched
-    const { work, usesQueues, remote } = launched.job
-    const { warmupMs, durationMs, takesLastLook } = this.#load
-
-    // Within a duration the storage may pause for any time: that is what the stage measures.
-    const timedMs = durationMs === null ? 0 : warmupMs + durationMs + (takesLastLook === true ? LAST_LOOK_MS : 0)
-    const afterwards = (watch: () => Promise<void>): void => {
-      candidates.push(sleep(startAt + timedMs - now(), patience).then(watch))
-    }
-    const { opTimeoutMs } = work
-    if (durationMs !== null && opTimeoutMs !== undefined) afterwards(() => sleep(opTimeoutMs + GRACE_MS, patience))
-    else if (usesQueues) afterwards(() => untilCallHangs(launched, patience))
-    if (durationMs === null && remote !== null) afterwards(() => this.#stopIfSilent(hasFaults, patience))
-
-    await Promise.race(candidates)
-  }
-
-  /**
-   * Waits until the server is silent, then fails the stage and stops the lanes. Requests can be cancelled, so their lanes get the time to
-   * end by themselves.
-   */
-  async #stopIfSilent(hasFaults: () => boolean, patience: AbortSignal): Promise<void> {
-    const ms = await untilServerIsSilent(this.#launched, hasFaults, patience)
-    const what = `The storage has not answered for ${ms / 1000} s (${this.#places})`
-    this.#failure ??= {
-      code: 'NOT_REACHABLE',
-      message: `${what}. Check its server and the network, or raise op_timeout`,
-    }
-
-    this.#launched.stop()
-    await sleep(ABORT_GRACE_MS + GRACE_MS, patience)
-  }
-
-  /** The first few URIs of the work, for messages. */
-  get #places(): string {
-    return [...new Set(urisOf(this.#launched.job.work))].slice(0, PLACES_NAMED_MAX).join(', ')
-  }
-
-  /** Ends the stage without the lanes that hang in the kernel. Their threads end as soon as the storage answers. */
-  async #giveUp(all: Promise<unknown>): Promise<void> {
-    const { threads, control } = this.#launched
-    const hanging = this.#boards.filter(({ head }) => head[HEAD.ENDED_AT] === 0)
-    for (const { head } of hanging) head[HEAD.ENDED_AT] = now()
-    const what = `A lane hangs in an operation: the storage does not answer (${this.#places})`
-    const lost = { code: 'LANE_LOST', message: `${what}. Check its mount and its server, or raise op_timeout` }
-    if (hanging.length > 0) {
-      this.#diagnostics.push(causeOf('LANES_ABANDONED', { count: hanging.length }))
-      this.#failure ??= lost
-    }
-    Atomics.store(control, CONTROL.STOP, GIVE_UP)
-    if ((await atMost(GIVE_UP_MS, all)) !== 'late') return
-    this.#failure ??= lost
-    for (const thread of threads) thread.abandon()
   }
 
   /** The operations in which lanes were given up, with their waits in the measured time. Each gets the likeliest of `rows`. */

@@ -134,21 +134,14 @@ export class SpaceWatch {
     const endAt = startAt + warmupMs + (durationMs ?? Number.POSITIVE_INFINITY)
 
     for (const volume of this.#volumes) {
-      if (
-        lackOf(
-          this.#total(volume, ({ most }) => [most, 1]),
-          spaceOf(() => 0),
-        ) === undefined
-      )
-        continue
+      const most = this.#total(volume, (growth) => [growth.most, 1])
+      const noSpace = spaceOf(() => 0)
+      if (lackOf(most, noSpace) === undefined) continue
 
-      const [ofLanes, ofCpus] = [
-        this.#total(volume, ({ perSecond }) => [perSecond, this.#agentsOnHost]),
-        this.#speedOfHost,
-      ]
+      const ofLanes = this.#total(volume, ({ perSecond }) => [perSecond, this.#agentsOnHost])
       const demand = {
         atOnce: this.#total(volume, ({ atOnce }) => [atOnce, volume.sharers]),
-        perMs: spaceOf((resource) => Math.min(ofLanes[resource], ofCpus[resource]) / 1000),
+        perMs: spaceOf((resource) => Math.min(ofLanes[resource], this.#speedOfHost[resource]) / 1000),
         fits: this.#fits(volume),
         mayShrink: isWorkload(work) && removesAny(work),
       }

@@ -46,7 +46,7 @@ function readLoad(name: string, boards: readonly Board[]): LoadCounts {
   for (const board of boards) {
     for (const key of keys) {
       const slot = board.slotOf[key] ?? 0
-      const group = slot === 0 ? undefined : groups[GROUP_OF[board.rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? 0]
+      const group = slot === 0 ? undefined : groups[groupOfKey(board, key)]
       if (group === undefined) continue
       const at = (slot - 1) * SUM.LENGTH
       group.ops += board.sums[at + SUM.COUNT] ?? 0
@@ -68,6 +68,12 @@ function readLoad(name: string, boards: readonly Board[]): LoadCounts {
   }
   // Errors of the warm-up are in no group.
   return { name, groups, errors: sum(groups, ({ errors }) => errors) + warmupOf(boards).errors }
+}
+
+/** Returns the position in GROUPS of what a key counts. A board has one key for each size bucket of each row. */
+function groupOfKey({ rows }: Board, key: number): number {
+  const row = rows[Math.floor(key / BUCKETS)]
+  return GROUP_OF[row?.op ?? 0] ?? 0
 }
 
 function between(before: Reading, now: Reading): Interval {
@@ -202,12 +208,14 @@ export class PerfLog {
   readonly #boards: readonly Board[]
   readonly #options: PerfLogOptions
   readonly #host: HostMeter
-  readonly #max: number
+  readonly #samplesMax: number
+  /** The samples of the result. */
   readonly #reported: Sampler
-  /** A sample for every interval. It gets the same readings, so its samples add up to those of the result. */
+  /** Only after `keepAll`: a sample for every interval. It gets the same readings, so its samples add up to those of the result. */
   #kept: { readonly sampler: Sampler; readonly onSample: (sample: Row) => void; from: number } | null = null
-  #every = 1
-  #skipped = 0
+  /** A reported sample covers this many intervals, and this many of the next one have ended. */
+  #intervalsPerSample = 1
+  #intervalsSinceSample = 0
   /** The last reading of a tick or a progress report, and that of the last report. */
   #latest: TimedReading
   #told: TimedReading
@@ -216,7 +224,7 @@ export class PerfLog {
     this.#host = host
     this.#boards = boards
     this.#options = options
-    this.#max = samplesMax(options.agents)
+    this.#samplesMax = samplesMax(options.agents)
     this.#latest = { second: 0, lanes: read(boards) }
     this.#told = this.#latest
     this.#reported = new Sampler({ lanes: this.#latest.lanes, host: host.latest }, host, options.warmupSeconds)
@@ -265,7 +273,8 @@ export class PerfLog {
   /** Called at the end of an interval, `second` seconds after the start. */
   tick(second: number): void {
     const { samples, isWarm } = this.#reported
-    const isDue = ++this.#skipped >= this.#every || (isWarm && second >= this.#options.warmupSeconds)
+    const isDue =
+      ++this.#intervalsSinceSample >= this.#intervalsPerSample || (isWarm && second >= this.#options.warmupSeconds)
     if (!isDue && this.#kept === null) return
 
     const now = { lanes: this.#lanesAt(second).lanes, host: this.#host.read() }
@@ -274,10 +283,10 @@ export class PerfLog {
     this.#handOver(1)
     if (!isDue) return
 
-    this.#skipped = 0
-    this.#reported.add(second, now, SHARE_MIN * this.#every * this.#options.intervalSeconds)
-    if (samples.length < this.#max) return
-    this.#every *= 2
+    this.#intervalsSinceSample = 0
+    this.#reported.add(second, now, SHARE_MIN * this.#intervalsPerSample * this.#options.intervalSeconds)
+    if (samples.length < this.#samplesMax) return
+    this.#intervalsPerSample *= 2
     this.#reported.joinPairs()
   }
 
@@ -315,7 +324,7 @@ export class PerfLog {
     // The last tick may have come after the end of the load, and before the lanes had counted all of it.
     const end = Math.max(second, this.#reported.until, this.#kept?.sampler.until ?? 0)
     if (end > 0) {
-      this.#reported.add(end, now, SHARE_MIN * this.#every * intervalSeconds)
+      this.#reported.add(end, now, SHARE_MIN * this.#intervalsPerSample * intervalSeconds)
       this.#kept?.sampler.add(end, now, SHARE_MIN * intervalSeconds)
     }
     this.#handOver(0)

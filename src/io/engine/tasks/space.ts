@@ -21,7 +21,10 @@ import { checkFreeSpace, missingOf, SMALLER_OBJECTS, type SpaceNeed, sizeOfFile 
 /** In larger sets, this many objects stand for all when we look for those that exist. */
 const SAMPLES = 2000
 
-const [PUT, DELETE] = [OPS.indexOf('put'), OPS.indexOf('delete')]
+const PUT = OPS.indexOf('put')
+const DELETE = OPS.indexOf('delete')
+/** In place of the size of a file that doesn't exist. */
+const NO_FILE = -1
 
 /** Checks that there is room for `bytes` of new data, spread evenly over these folders. Returns notes, or throws IoError NO_SPACE. */
 export function checkSpaceIn(uris: readonly string[], bytes: number, safeguards: Safeguards | undefined): AgentCause[] {
@@ -81,8 +84,7 @@ export function growthOfPrepare(work: PrepareWork, context: StageContext, isExac
 
 /**
  * Returns what a log or a script adds to its folders at its fullest: the whole log if all agents are on this host, otherwise this agent's
- * part. `isExact`: less the files that its puts replace.
- * It then looks at them, and blocks the thread.
+ * part. `isExact`: less the files that its puts replace. It then looks at them, and blocks the thread.
  */
 export function growthOfLog(
   { log, own, times }: LogPart,
@@ -93,26 +95,32 @@ export function growthOfLog(
   // A script only has the operations of one agent.
   const isWhole = times === null && context.agentsOnHost === context.agents.length
   const { names } = log
-  const [ops, nameOf, bytes] = [new Uint8Array(log.ops), new Uint32Array(log.nameOf), new Float64Array(log.bytes)]
-  const [offsets, baseOf] = [new Uint32Array(names.offsets), new Uint16Array(names.baseOf)]
+  const ops = new Uint8Array(log.ops)
+  const nameOf = new Uint32Array(log.nameOf)
+  const bytes = new Float64Array(log.bytes)
+  const offsets = new Uint32Array(names.offsets)
+  const baseOf = new Uint16Array(names.baseOf)
   const folders = names.bases.map(localPath)
   if (!ops.includes(PUT) || folders.every((folder) => folder === null)) return []
 
-  const sizeBefore = (name: number, folder: string): number => {
-    if (!isExact) return -1
+  const sizeOnDisk = (name: number, folder: string): number => {
     const file = folder + Buffer.from(names.text).toString('utf8', offsets[name], offsets[name + 1])
-    return existsSync(file) ? sizeOfFile(file) : -1
+    return existsSync(file) ? sizeOfFile(file) : NO_FILE
   }
-  // -1: the file doesn't exist. NaN: the log hasn't changed it yet.
-  const sizes = new Float64Array(names.count).fill(Number.NaN)
+  // A log may have millions of names, so these are arrays.
+  const isChanged = new Uint8Array(names.count)
+  const sizes = new Float64Array(names.count).fill(NO_FILE)
   const tallies = folders.map(() => ({ now: { bytes: 0, inodes: 0 }, peak: { bytes: 0, inodes: 0 }, largest: 0 }))
+
   for (const position of isWhole ? ops.keys() : new Uint32Array(own)) {
     const name = nameOf[position] ?? 0
-    const [folder, tally] = [folders[baseOf[name] ?? 0], tallies[baseOf[name] ?? 0]]
+    const folder = folders[baseOf[name] ?? 0]
+    const tally = tallies[baseOf[name] ?? 0]
     if (folder == null || tally === undefined || (ops[position] !== PUT && ops[position] !== DELETE)) continue
 
-    const before = Number.isNaN(sizes[name]) ? sizeBefore(name, folder) : (sizes[name] ?? -1)
-    const after = ops[position] === PUT ? (bytes[position] ?? 0) : -1
+    const before = isExact && isChanged[name] === 0 ? sizeOnDisk(name, folder) : (sizes[name] ?? NO_FILE)
+    const after = ops[position] === PUT ? (bytes[position] ?? 0) : NO_FILE
+    isChanged[name] = 1
     sizes[name] = after
     tally.now.bytes += Math.max(0, after) - Math.max(0, before)
     tally.now.inodes += Number(after >= 0) - Number(before >= 0)

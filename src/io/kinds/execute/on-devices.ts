@@ -40,10 +40,11 @@ export interface DeviceLoad {
 
 /** Checks that each of this agent's ops can work on its raw device, and throws IoError if one can't. It writes nothing. */
 export function checkDeviceOps({ ops }: ExecuteWork, context: StageContext, runtime: PlanRuntime): void {
-  if (ops.some(isOnRawDevice)) for (const op of ops) if (isOwnOp(op, context)) usedBy(op, runtime)
+  if (ops.some(isOnRawDevice)) for (const op of ops) if (isOwnOp(op, context)) regionOf(op, runtime)
 }
 
-function usedBy(op: WorkloadOp, { devices }: PlanRuntime): OpRegion {
+/** Returns the part of its device that an op uses. Throws IoError if it can't work there. */
+function regionOf(op: WorkloadOp, { devices }: PlanRuntime): OpRegion {
   const [uri = '', ...others] = op.uris
   if (!isOnRawDevice(op) || others.length > 0 || !supports(uri, 'direct')) {
     const rule = 'A stage on raw devices can only have read and write, each on one device with direct://'
@@ -63,69 +64,78 @@ export async function loadOnDevices(
   runtime: PlanRuntime,
   inventory: Inventory,
 ): Promise<DeviceLoad> {
-  const all = work.ops.map((op) => (isOwnOp(op, context) && op.weight > 0 ? usedBy(op, runtime) : null))
-  const own = all.filter((used) => used !== null)
-  const writes = own.filter(({ op }) => op.op === 'write')
-  const losses: AbortSignal[] = []
-  for (const { op, path } of writes) {
-    const [uri = ''] = op.uris
-    const { device, lost } = await runtime.devices.hold(uri, context)
-    if (device.path !== path) throw new IoError('NOT_WRITABLE', `${uri} has changed from ${path} to ${device.path}`)
-    runtime.devices.checkRecognized(uri)
-    losses.push(lost)
-  }
-
-  // A device that can't be looked at any more isn't one of this stage.
-  const filled = inventory.devices.fills
-    .filter(({ incarnation }) => work.verify && incarnation === (context.incarnation ?? 0))
-    .flatMap(({ op }) => orElse(() => [usedBy(op, runtime)], []))
-  const isWritten = (read: OpRegion): boolean =>
-    filled.some(
-      ({ path, offset, bytes }) =>
-        path === read.path && offset <= read.offset && offset + bytes >= read.offset + read.bytes,
-    )
+  // By the position of the op. Null if this agent doesn't perform it.
+  const regions = work.ops.map((op) => (isOwnOp(op, context) && op.weight > 0 ? regionOf(op, runtime) : null))
+  const own = regions.filter((region) => region !== null)
+  const lost = await holdForWrites(own, context, runtime)
 
   const shares = new Map<WorkloadOp, WrittenShare>()
   for (const read of own.filter(({ op }) => op.blocks === 'written')) {
     shares.set(read.op, await writtenShareOf(read, work, context, runtime, inventory))
   }
+  const wholeReads = own.filter(({ op }) => op.op === 'read' && !shares.has(op))
+  const unverifiable = work.verify ? withoutFilled(wholeReads, context, runtime, inventory) : []
 
-  const unwritten = own.filter(
-    (used) => work.verify && used.op.op === 'read' && !shares.has(used.op) && !isWritten(used),
-  )
   const isRewritten = work.ops.some(({ op }) => op === 'write')
-  const unfilled = own.filter(({ op }) => op.op === 'read' && !inventory.written.some((one) => isOnRawDevice(one.op)))
   const variant = (isRewritten ? null : inventory.devices.variant) ?? UNKNOWN_VARIANT
   const sources = work.ops.map((op, listing): Source => {
     const forms = op.op === 'write' ? [op.data] : deviceForms(op, inventory, work)
     const listed = [{ listing, forms, variant, sharers: op.device?.sharers, written: shares.get(op)?.blocks[0] }]
-    return { kind: 'objects', prepared: [], listed, isSparse: unwritten.some((used) => used.op === op) }
+    return { kind: 'objects', prepared: [], listed, isSparse: unverifiable.some((region) => region.op === op) }
   })
-  const listings = await Promise.all(all.map((used) => (used === null ? packNames([], []) : listingOf(used, context))))
+  const listings = regions.map((region) => (region === null ? packNames([], []) : listingOf(region, context)))
   const ops = work.ops.map((op, at) =>
-    all[at] == null ? op : { ...op, uris: [`direct://${all[at].path}`], pattern: '' },
+    regions[at] == null ? op : { ...op, uris: [`direct://${regions[at].path}`], pattern: '' },
   )
-  const unfilledPaths = [...new Set(unfilled.map(({ path }) => path))]
-  const namesakes = own.flatMap(({ op }) => {
-    const common = work.sharing === 'isolated' ? null : commonDeviceOf(op, inventory)
-    return common?.hasNamesakes === true ? common.name : []
-  })
+
   const folders = own.map(({ path }) => splitName(`file://${path}`)[0].slice(0, -1))
   return {
     work: { ...work, ops },
     sources,
-    listings,
+    listings: await Promise.all(listings),
     containment: { ...runtime.containment, allow: folders },
     warnings: [
-      ...[...new Set(unwritten.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_VERIFIED', { device })),
-      ...(unfilledPaths.length === 0 ? [] : [causeOf('DEVICE_NOT_FILLED', { device: unfilledPaths.join(', ') })]),
-      ...[...new Set(namesakes)].map((device) => causeOf('DEVICE_NOT_SHARED', { device })),
+      ...pathsOf(unverifiable).map((device) => causeOf('DEVICE_NOT_VERIFIED', { device })),
+      ...notesOnFilling(own, inventory),
       ...notesOnSharing(own, work, context, inventory),
       ...[...shares.values()].flatMap(({ causes }) => causes),
     ],
     readsMixedFiles: [...shares.values()].some(({ isSure }) => !isSure),
-    lost: AbortSignal.any(losses),
+    lost,
   }
+}
+
+/** Opens the devices that are written to exclusively. Returns a signal that is aborted if one is no longer held. */
+async function holdForWrites(
+  own: readonly OpRegion[],
+  context: StageContext,
+  { devices }: PlanRuntime,
+): Promise<AbortSignal> {
+  const losses: AbortSignal[] = []
+  for (const { op, path } of own.filter(({ op }) => op.op === 'write')) {
+    const [uri = ''] = op.uris
+    const { device, lost } = await devices.hold(uri, context)
+    if (device.path !== path) throw new IoError('NOT_WRITABLE', `${uri} has changed from ${path} to ${device.path}`)
+    devices.checkRecognized(uri)
+    losses.push(lost)
+  }
+  return AbortSignal.any(losses)
+}
+
+/** Returns the reads whose regions this process hasn't filled in an earlier stage. Nobody knows what they must contain. */
+function withoutFilled(
+  reads: readonly OpRegion[],
+  context: StageContext,
+  runtime: PlanRuntime,
+  inventory: Inventory,
+): OpRegion[] {
+  // A device that can't be looked at any more isn't one of this stage.
+  const filled = inventory.devices.fills
+    .filter(({ incarnation }) => incarnation === (context.incarnation ?? 0))
+    .flatMap(({ op }) => orElse(() => [regionOf(op, runtime)], []))
+  const covers = ({ path, offset, bytes }: OpRegion, read: OpRegion): boolean =>
+    path === read.path && offset <= read.offset && offset + bytes >= read.offset + read.bytes
+  return reads.filter((read) => !filled.some((fill) => covers(fill, read)))
 }
 
 /** On another host, the same name may be another device. So an agent only knows of the writes that are proven to reach its own. */
@@ -139,7 +149,7 @@ function writtenShareOf(
   const { devices } = inventory
   const { agent, agents, agentsOnHost = 1 } = context
   const writes = [...new Set(devices.trails.map((trail) => trail.op))]
-  const here = writes.filter((write) => orElse(() => usedBy(write, runtime).path === path, false))
+  const here = writes.filter((write) => orElse(() => regionOf(write, runtime).path === path, false))
   const all = devices.trails.filter((trail) => here.includes(trail.op))
 
   const neighbours = commonDeviceOf(op, inventory)?.agents ?? (agentsOnHost >= agents.length ? agents : [agent])
@@ -172,19 +182,38 @@ async function listingOf({ op, path, offset, bytes }: OpRegion, { run, plan }: S
   return { ...(await packNames([folder], [{ path: name, base: 0 }])), sizes, region: { offset, key } }
 }
 
-/** Says which devices the agents of several hosts divide without a word from the plan. Cloned disks have the same name and ID too. */
+/** Warns of reads in a plan that hasn't written to any device. */
+function notesOnFilling(own: readonly OpRegion[], { written }: Inventory): AgentCause[] {
+  const read = pathsOf(own.filter(({ op }) => op.op === 'read'))
+  if (read.length === 0 || written.some(({ op }) => isOnRawDevice(op))) return []
+  return [causeOf('DEVICE_NOT_FILLED', { device: read.join(', ') })]
+}
+
+/**
+ * Says which devices only have the same name on several hosts, and which the agents of several hosts divide without a word from the plan.
+ * Cloned disks have the same name and ID too.
+ */
 function notesOnSharing(
   own: readonly OpRegion[],
   work: ExecuteWork,
   context: StageContext,
   inventory: Inventory,
 ): AgentCause[] {
+  const namesakes = own.flatMap(({ op }) => {
+    const common = work.sharing === 'isolated' ? null : commonDeviceOf(op, inventory)
+    return common?.hasNamesakes === true ? common.name : []
+  })
   const divided = own.filter(({ op }) => {
     const sharers = sharersIn(context, work.sharing, op.device?.sharers)
     return op.device?.isShared !== true && sharers.length > (context.agentsOnHost ?? 1)
   })
   const evidence = inventory.commonDevices === undefined ? 'name' : 'ID'
-  return [...new Set(divided.map(({ path }) => path))].map((device) =>
-    causeOf('DEVICE_TAKEN_AS_SHARED', { device, evidence }),
-  )
+  return [
+    ...[...new Set(namesakes)].map((device) => causeOf('DEVICE_NOT_SHARED', { device })),
+    ...pathsOf(divided).map((device) => causeOf('DEVICE_TAKEN_AS_SHARED', { device, evidence })),
+  ]
+}
+
+function pathsOf(regions: readonly OpRegion[]): string[] {
+  return [...new Set(regions.map(({ path }) => path))]
 }

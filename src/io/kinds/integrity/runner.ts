@@ -233,6 +233,8 @@ class IntegrityStages {
     const { offsetMs = 0 } = options
     const clock = { now: () => now() + offsetMs, sleep }
     const load = new Load({ work, run, sequence, agent: writer, agentIndex, isSuccessor, place, clock, measure })
+
+    // The load begins when all agents have written their cold objects. Their ledgers say that.
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
     const latestOf = (agent: string) => [...heard.values()].findLast(({ ledger }) => isOfAgent(ledger, agent))?.ledger
     // A process that is late for the load waits for nobody.
@@ -240,7 +242,6 @@ class IntegrityStages {
     const others = () => awaited.map(latestOf)
     using stop = new Scope()
     let isAnnouncing = false
-    let missedMs = 0
     const isHeldBack = (): boolean => isAnnouncing
     const begun = untilLoad({ meter, load, others, isHeldBack, signal: AbortSignal.any([stop.signal, options.signal]) })
     const soFar = (): StageResult => {
@@ -254,6 +255,9 @@ class IntegrityStages {
       }
     }
     options.draft?.show(soFar)
+
+    // Other agents must know this writer before its first write.
+    let missedMs = 0
     try {
       // Storage that is frozen at the start gets as long as a write that hangs.
       const created = meter.beforeWrites(this.#create(running))
@@ -264,12 +268,11 @@ class IntegrityStages {
       if (!isSuccessor) missedMs = await missedMsOf(this.#runtime, context, options, now() - announcedAt)
       isAnnouncing = false
     } catch (cause) {
-      const error = new IoError(
-        'NOT_WRITABLE',
-        `Cannot create ${work.bases[0]}${folderOf(run)}: ${describeReason(cause)}`,
-        { cause },
+      const message = `Cannot create ${work.bases[0]}${folderOf(run)}: ${describeReason(cause)}`
+      return failResult(
+        meter.finish(),
+        cause instanceof IoError ? cause : new IoError('NOT_WRITABLE', message, { cause }),
       )
-      return failResult(meter.finish(), cause instanceof IoError ? cause : error)
     }
     if (missedMs > 0) {
       stop.end()
@@ -286,32 +289,20 @@ class IntegrityStages {
     for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
     this.#channel.thin(ledgerTopic, (ledger) => ledger.sequence < sequence)
     const listening = this.#channel.listen(ledgerTopic, hear)
-    let hasToldDamage = false
-    const tellLast = keepTelling(this.#channel, context, options.startAt, () => {
-      const ledger = load.ledger(timesMax(context.agents.length))
-      const hasDamage = ledger.damaged.length > 0 || ledger.vanished !== undefined
-      if (hasDamage && !hasToldDamage) options.draft?.urge()
-      hasToldDamage = hasDamage
-      return ledger
-    })
+    const tellLast = this.#keepTelling(load, running)
+
     const lanes = load.run(held === undefined ? stop.signal : AbortSignal.any([stop.signal, held.lost]), begun).then(
       () => null,
       (error: unknown) => error,
     )
     await begun
     if (!isSuccessor) load.loadAfterMs = Math.max(0, Math.round(meter.startedAt - options.startAt))
-    // The other warnings are about what hasn't happened by the end.
-    const warnings = (): (AgentCause | null)[] => [
-      load.exceptions >= EXCEPTIONS_MAX ? causeOf('WRITING_STOPPED', { count: load.exceptions }) : null,
-      work.objects < running.work.objects
-        ? causeOf('FEWER_OBJECTS', { count: work.objects, wanted: running.work.objects })
-        : null,
-    ]
-    options.draft?.show(() => withCauses(soFar(), warnings()), meter.startedAt + AFTER_SAMPLE_MS)
+    options.draft?.show(() => withCauses(soFar(), warningsSoFar(load, running)), meter.startedAt + AFTER_SAMPLE_MS)
     const ended = held === undefined ? options.signal : AbortSignal.any([options.signal, held.lost])
     await sleep(meter.startedAt + work.durationMs - now(), ended).catch(() => {})
     stop.end()
     meter.endLoad()
+
     // Operations that hang get their time, so that a pause at the end is measured in full.
     const defect = await untilEnded(lanes, running).catch(() => null)
     listening[Symbol.dispose]()
@@ -319,14 +310,9 @@ class IntegrityStages {
     tellLast(own)
     // The result takes these to all agents, for the audit.
     const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
-    const lacksCold = !isSuccessor && load.cold < work.objects
-    const few = lacksCold ? causeOf('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
     const measured = { ...load.pace.complete(meter.finish(), meter.waitWarning), ledgers: [own, ...silent] }
-    const unused = [
-      ...load.dead.map((index) => causeOf('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
-      ...load.readOnly.map((index) => causeOf('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
-    ]
-    const result = withCauses(measured, [...warnings(), few, ...unused])
+    const result = withCauses(measured, [...warningsSoFar(load, running), ...warningsAtEnd(load, work, isSuccessor)])
+
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
     // At a low rate, a process that comes for the last second may have no write that is due.
@@ -334,6 +320,18 @@ class IntegrityStages {
     if (own.acknowledged > 0 || hadNothingDue) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
+  }
+
+  /** Keeps sending the load's ledger to the other agents, and returns the function that sends the last one. New damage urges an edition. */
+  #keepTelling(load: Load, { context, options }: Running): (last: Ledger) => void {
+    let hasToldDamage = false
+    return keepTelling(this.#channel, context, options.startAt, () => {
+      const ledger = load.ledger(timesMax(context.agents.length))
+      const hasDamage = ledger.damaged.length > 0 || ledger.vanished !== undefined
+      if (hasDamage && !hasToldDamage) options.draft?.urge()
+      hasToldDamage = hasDamage
+      return ledger
+    })
   }
 
   async #audit(running: Running): Promise<StageResult> {
@@ -384,6 +382,24 @@ class IntegrityStages {
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     return this.#removal.remove(signal, context)
   }
+}
+
+function warningsSoFar({ exceptions }: Load, { work, held }: Running): (AgentCause | null)[] {
+  const count = held?.objects ?? work.objects
+  return [
+    exceptions >= EXCEPTIONS_MAX ? causeOf('WRITING_STOPPED', { count: exceptions }) : null,
+    count < work.objects ? causeOf('FEWER_OBJECTS', { count, wanted: work.objects }) : null,
+  ]
+}
+
+/** Warns of what hasn't happened by the end of the load. */
+function warningsAtEnd(load: Load, { objects, bases }: IntegrityWork, isSuccessor: boolean): (AgentCause | null)[] {
+  const lacksCold = !isSuccessor && load.cold < objects
+  return [
+    lacksCold ? causeOf('FEW_COLD_OBJECTS', { count: load.cold, wanted: objects }) : null,
+    ...load.dead.map((index) => causeOf('ENDPOINT_SILENT', { uri: bases[index] ?? '' })),
+    ...load.readOnly.map((index) => causeOf('ENDPOINT_READ_ONLY', { uri: bases[index] ?? '' })),
+  ]
 }
 
 /** Cold writes have no fixed rate. A read that fails is repeated through each endpoint, as one operation of the schedule. */
