@@ -6,7 +6,7 @@ import { HostError } from '../../../shared/system/host-error.ts'
 import { type Host, whyFailed } from './host.ts'
 
 /** The file `$1` only gets its name when it is whole. */
-const WRITE = 'umask 077; mkdir -p "$(dirname "$1")" && cat > "$1.part" && mv "$1.part" "$1"'
+const WRITE = 'umask 077; mkdir -p "${1%/*}" && cat > "$1.part" && mv "$1.part" "$1"'
 
 /** The rows of the logs that this machine has. */
 export class BroughtLogs {

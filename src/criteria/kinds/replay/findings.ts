@@ -17,7 +17,7 @@ const fields = {
     .object({ copies: number, seconds: number, recordedSeconds: number.nullable(), keepsUp: z.boolean().nullable() })
     .optional()
     .describe(
-      'how many [copies of a log](../guide/replays.md#how-many-copies) were played, how long that and the recording took, and whether the storage kept up',
+      'how many [copies of a log](../guide/replays.md#how-many-copies) were played, how long that and the recording took, and whether the storage kept up; null if that is unknown',
     ),
 }
 
@@ -46,7 +46,6 @@ export const replay = {
       isRate: true,
       ofStage: ofWholeStage(({ replayed }) => replayed?.seconds),
       cells,
-      sentences,
     },
   },
   answer,
@@ -65,8 +64,10 @@ function join(agents: readonly AgentResult[]): Own {
   const { copies, recordedSeconds } = first
   const seconds = Math.max(...results.map((result) => result.seconds))
   // An operation that fails may be quick, but does no work.
-  const isWhole = results.every(({ status, stats }) => status === 'ok' && stats.every(({ errors }) => errors === 0))
-  const keepsUp = recordedSeconds === null ? null : isWhole && seconds <= SLOWER_MAX * recordedSeconds
+  const hasErrors = results.some(({ stats }) => stats.some(({ errors }) => errors > 0))
+  const isBehind = recordedSeconds !== null && (hasErrors || seconds > SLOWER_MAX * recordedSeconds)
+  const isWhole = results.filter(({ status, partial }) => status === 'ok' && !partial).length >= first.agents
+  const keepsUp = isBehind ? false : (recordedSeconds !== null && isWhole) || null
   return { replayed: { copies, seconds, recordedSeconds, keepsUp } }
 }
 
@@ -74,14 +75,19 @@ function cells({ replayed }: ReplayStage): Record<string, string> {
   return replayed?.recordedSeconds == null ? {} : { recorded: timeText(replayed.recordedSeconds) }
 }
 
-/** Names the kinds of operations that took the most time in all. */
-function sentences([stage]: readonly ReplayStage[]): string[] {
-  const ops = stage?.ops.filter(({ count }) => count > 0) ?? []
-  if (ops.length < 2) return []
+/** Compares the time with that of the recording, and names the kinds of operations that took the most time in all. */
+function answerOfOne({ replayed, ops }: ReplayStage): string {
+  const { copies = 1, seconds = 0, recordedSeconds = null } = replayed ?? {}
+  const subject = copies === 1 ? 'The replay' : `The replay of ${copiesText(copies)}`
+  const times =
+    recordedSeconds === null
+      ? []
+      : [`${subject} took ${timeText(seconds)}, against ${timeText(recordedSeconds)} when it was recorded`]
 
   const slowest = ops.toSorted((a, b) => b.count * b.meanUs - a.count * a.meanUs).slice(0, NAMED_OPS)
   const texts = slowest.map(({ op, count, meanUs }) => `${op} (${formatCount(count)} x ${formatMicroseconds(meanUs)})`)
-  return [`Most of the storage's time went to ${texts.join(', ')}`]
+  const parts = texts.length < 2 ? [] : [`Most of the storage's time went to ${texts.join(', ')}`]
+  return [...times, ...parts].join('. ')
 }
 
 /** A captured program may take less than a millisecond. */
@@ -89,17 +95,13 @@ function timeText(seconds: number): string {
   return seconds < 1 ? formatMilliseconds(1000 * seconds) : formatSeconds(seconds)
 }
 
-/** Says up to which number of copies the storage keeps up. For one number, it compares the time with that of the recording. */
+/** Says up to which number of copies the storage keeps up. */
 function answer(iterations: readonly ReplayStage[]): string {
-  const played = iterations.flatMap(({ replayed, outcome }) =>
-    replayed?.recordedSeconds == null || outcome !== 'complete' ? [] : replayed,
-  )
-  const [first] = played
-  if (first === undefined) return ''
-  if (played.length === 1) {
-    const times = `${timeText(first.seconds)}, against ${timeText(first.recordedSeconds ?? 0)} when it was recorded`
-    return `The replay${first.copies === 1 ? '' : ` of ${copiesText(first.copies)}`} took ${times}`
-  }
+  const whole = iterations.filter(({ replayed, outcome }) => replayed !== undefined && outcome === 'complete')
+  if (whole[0] !== undefined && whole.length === 1) return answerOfOne(whole[0])
+
+  const played = whole.flatMap(({ replayed }) => (replayed?.keepsUp == null ? [] : replayed))
+  if (played.length === 0) return ''
 
   const most = Math.max(0, ...played.filter(({ keepsUp }) => keepsUp).map(({ copies }) => copies))
   const next = Math.min(...played.map(({ copies }) => copies).filter((copies) => copies > most))

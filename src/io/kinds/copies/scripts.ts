@@ -92,9 +92,13 @@ export function scriptToPlay(work: CopiesStageWork, step: Step): Scripted | null
 }
 
 /** Adds to the result of a play how many copies it had, and how long the log took. */
-export function withPlayed(result: StageResult, { replayed }: CopiesStageWork, { course }: Step): StageResult {
+export function withPlayed(
+  result: StageResult,
+  { replayed }: CopiesStageWork,
+  { course, division }: Step,
+): StageResult {
   const recordedSeconds = course.recordedMs === null ? null : course.recordedMs / 1000
-  return { ...result, replayed: { copies: replayed.count, recordedSeconds } }
+  return { ...result, replayed: { copies: replayed.count, agents: division.agents, recordedSeconds } }
 }
 
 /** Whether Paceline has chosen the page cache. It then syncs what it puts, and the play begins with an empty cache. */

@@ -27,7 +27,7 @@ export class Step {
   readonly rounds: Rounds
   /** `played`: all of this agent's operations have ended, so what they have left is known. */
   state: 'begun' | 'played' = 'begun'
-  readonly #division: Division
+  readonly division: Division
   readonly #unsure: SharedArrayBuffer
 
   constructor(course: Course, { base, directUnit }: CopiesSpec, folder: string, division: Division) {
@@ -43,7 +43,7 @@ export class Step {
         : whyNotDirect(path, directUnit, partialReadsIn(log))
     this.uri = (isCaptured || this.notDirect !== null ? `file://${path}` : base) + folder
     this.rounds = new Rounds(division, log.names.count)
-    this.#division = division
+    this.division = division
     this.#unsure = new SharedArrayBuffer(this.rounds.count * log.names.count)
   }
 
@@ -57,7 +57,7 @@ export class Step {
 
   /** Returns the folders of the copies in which this agent has anything to do. */
   ownFolders(): string[] {
-    const shares = Math.min(this.#division.agents, this.#shareOf(this.course.log.names.count - 1) + 1)
+    const shares = Math.min(this.division.agents, this.#shareOf(this.course.log.names.count - 1) + 1)
     const copies = new Set<number>()
     for (let share = 0; share < shares; share++) {
       for (let round = 0; round < this.rounds.copiesOf(share); round++) copies.add(this.rounds.copyOf(share, round))
@@ -109,7 +109,7 @@ export class Step {
     const count = positions.reduce((sum, at) => sum + rounds.copiesOf(shares[at] ?? 0), 0)
     const counters = log.calls === undefined ? 2 * log.names.count : log.calls.firsts.length
     const ended = new SharedArrayBuffer(4 * counters * rounds.count)
-    const copies = { ...this.#division, unsure: this.#unsure, growths: this.#growthsOf(log, added, count) }
+    const copies = { ...this.division, unsure: this.#unsure, growths: this.#growthsOf(log, added, count) }
     return { log, own, count, ended, copies, times: null }
   }
 

@@ -42,8 +42,11 @@ export function copiesFolder(planId: string, sequence: number): string {
 }
 
 export const copiesResult = {
-  /** `recordedSeconds`: how long the log took, at the speed of the replay. Null if it has no times to keep. */
-  replayed: z.object({ copies: count, recordedSeconds: amount.nullable() }).exactOptional(),
+  /**
+   * `agents`: those that have divided the copies. `recordedSeconds`: how long the log took, at the speed of the replay. Null if it has no
+   * times to keep.
+   */
+  replayed: z.object({ copies: count, agents: count, recordedSeconds: amount.nullable() }).exactOptional(),
 }
 
 export const copiesCauses = {
