@@ -10,8 +10,8 @@ it.each([
   ['a tenth more time', [{}, { seconds: 66 }], true],
   ['more than that on one agent', [{}, { seconds: 66.1 }], false],
   ['an error', [{}, { stats: [{ errors: 1 }] }], false],
-  ['a stop', [{}, { status: 'cancelled', seconds: 5 }], null],
-  ['an agent that was lost in the play', [{}, { partial: true, seconds: 5 }], null],
+  ['a stop', [{}, { status: 'failed', seconds: 5 }], null],
+  ['an agent that was lost in the play', [{}, { soFar: {}, seconds: 5 }], null],
   ['an agent that was lost before it', [{}], null],
   ['a lost agent, and another one that is too slow', [{ seconds: 90 }], false],
 ])('whether it keeps up with %s', (_, changes, keepsUp) => {

@@ -66,7 +66,7 @@ function join(agents: readonly AgentResult[]): Own {
   // An operation that fails may be quick, but does no work.
   const hasErrors = results.some(({ stats }) => stats.some(({ errors }) => errors > 0))
   const isBehind = recordedSeconds !== null && (hasErrors || seconds > SLOWER_MAX * recordedSeconds)
-  const isWhole = results.filter(({ status, partial }) => status === 'ok' && !partial).length >= first.agents
+  const isWhole = results.filter(({ status, soFar }) => status === 'ok' && soFar === undefined).length >= first.agents
   const keepsUp = isBehind ? false : (recordedSeconds !== null && isWhole) || null
   return { replayed: { copies, seconds, recordedSeconds, keepsUp } }
 }
