@@ -337,7 +337,7 @@ class RunningMesh implements Mesh {
   }
 
   publishProgress(data: unknown, isForAll = false): void {
-    if (isForAll || this.#options.watchesProgress === undefined) this.#gossip?.progress(data)
+    if (isForAll) this.#gossip?.progress(data)
     else this.#progress.publish(data)
   }
 

@@ -34,10 +34,7 @@ export interface MeshOptions {
   /** An `agent` runs plans. A `client` (submit, status, abort) never votes and is never a member. */
   readonly role: 'agent' | 'client'
   readonly version: string
-  /**
-   * If set, this agent's progress in a large run goes only to agents that set it to true or serve a client, which saves CPU time.
-   * By default it goes to all.
-   */
+  /** This agent shows the progress of the others. In a large run, progress only goes to such agents, and to those that serve a client. */
   readonly watchesProgress?: boolean
   /** Used by `joinGroup`: this agent joins the run's group, or founds one with this plan. */
   readonly group?: PlanSpec

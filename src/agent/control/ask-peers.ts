@@ -2,7 +2,7 @@
 
 import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
 import { compareNames } from '../../shared/names.ts'
-import { untilAborted } from '../../shared/system/at-most.ts'
+import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import { type ClientRequest, type NodeDocument, type PeerStatus, parseNodeDocument } from './client-protocol.ts'
 
 const ANSWER_TIMEOUT_MS = 3000
@@ -116,4 +116,21 @@ export async function askStatus(
 ): Promise<PeerStatus | null> {
   const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
   return await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(ms), read).catch(() => null)
+}
+
+/** Waits until an agent is connected, and returns true. Returns false if there is none after `timeoutMs`, or at `stop`. */
+export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: AbortSignal): Promise<boolean> {
+  const found = () => agentsOf(mesh).some((peer) => peer.connected)
+  if (!found()) await nextArrival(mesh, timeoutMs, stop)
+  return found()
+}
+
+/** Resolves when the next agent joins, after `timeoutMs`, or at `stop`. */
+export async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number, stop?: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const stopListening = mesh.onEvent((event) => {
+    if (event.type === 'peer_joined' && event.peer.role === 'agent') resolve()
+  })
+  await atMost(timeoutMs, promise, stop)
+  stopListening()
 }

@@ -3,26 +3,19 @@
  * client whose peer died can continue here.
  */
 
+import { EventEmitter, once } from 'node:events'
 import { z } from 'zod'
 import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision, type Unreported } from '../../barrier/mod.ts'
 import type { ClientChannel, MeshEvent } from '../../mesh/mod.ts'
 import { EditionCursor, type Editions, OBSERVATIONS_MAX, type ToldEdition } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { now } from '../../shared/system/clock.ts'
-import { type Packed, Packer } from '../../shared/system/differences.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { stateKeyOf, topicOf } from '../../work/kinds/topics.ts'
 import { progressSchema } from '../../work/results/progress.ts'
-import {
-  ALIVE_INTERVAL_MS,
-  enqueue,
-  latenciesSchema,
-  type NodeDocument,
-  recentHostSchema,
-  recentRowSchema,
-  SEVERAL_MAX,
-  severalOf,
-} from './client-protocol.ts'
+import { latenciesSchema, type NodeDocument, recentHostSchema, recentRowSchema } from './client-protocol.ts'
+import { EDITIONS_MAX, Follower } from './follower.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
 import { observationOf } from './observations.ts'
 import { isDecided } from './plan-ends.ts'
@@ -53,8 +46,6 @@ interface FedAgent {
   /** The members that may still be working after this end. */
   stillWorking(end: PlanFinished): readonly Unreported[]
 }
-
-const IDLE_AGENT: FedAgent = { stageEnded: async () => {}, stillWorking: () => [] }
 
 const PLANS_KEPT = 2
 /** A cancelled stage ends within this time, unless its storage hangs. */
@@ -93,11 +84,11 @@ export class PlanFeed {
   readonly #posts = new Map<string | null, Post>()
   /** The editions that this node holds in its latest plan. */
   #held: { readonly plan: PlanRef; readonly editions: Editions } | null = null
-  /** Callers of `started` that are still waiting. */
-  readonly #awaited = new Set<{ readonly submission: string; settle(plan: KeptPlan | null): void }>()
+  /** Emits `start` for each plan. Any number of clients may wait for that. */
+  readonly #starts = new EventEmitter().setMaxListeners(0)
 
   /** `name`: of this node. `leaderless`: its current state. `agent`: the one that runs its stages. */
-  constructor(name: string, leaderless: () => Leaderless | null, agent: FedAgent = IDLE_AGENT) {
+  constructor(name: string, leaderless: () => Leaderless | null, agent: FedAgent) {
     this.#agent = agent
     this.#name = name
     this.#leaderless = leaderless
@@ -124,19 +115,12 @@ export class PlanFeed {
   }
 
   /** Waits for the start of a submission's plan; null after the timeout. */
-  started(submission: string, timeoutMs: number): Promise<KeptPlan | null> {
-    const known = this.bySubmission(submission)
-    if (known !== null) return Promise.resolve(known)
-    return new Promise((resolve) => {
-      const settle = (plan: KeptPlan | null) => {
-        clearTimeout(timer)
-        this.#awaited.delete(waiting)
-        resolve(plan)
-      }
-      const waiting = { submission, settle }
-      const timer = setTimeout(() => settle(null), timeoutMs)
-      this.#awaited.add(waiting)
-    })
+  async started(submission: string, timeoutMs: number): Promise<KeptPlan | null> {
+    using patience = new Scope().limit(timeoutMs)
+    while (this.bySubmission(submission) === null && !patience.signal.aborted) {
+      await once(this.#starts, 'start', { signal: patience.signal }).catch(() => {})
+    }
+    return this.bySubmission(submission)
   }
 
   /** Records the event and passes it on to the followers. */
@@ -217,7 +201,7 @@ export class PlanFeed {
       const now = this.#leaderless()
       return now !== null && now.plan.uid === record.plan.uid && now.sinceMs >= LEADERLESS_AFTER_MS ? now : null
     }
-    const follower = new Follower(channel, record, after, leaderless, () => this.#followers.delete(follower))
+    const follower = new Follower(channel, record.start, after, leaderless, () => this.#followers.delete(follower))
     this.#followers.add(follower)
     this.#followed.resolve()
     record.clients.add(channel.peer)
@@ -282,7 +266,7 @@ export class PlanFeed {
       this.#progress.clear()
       this.#posts.clear()
       if (this.#records.length > PLANS_KEPT) this.#records.shift()
-      for (const one of this.#awaited) if (one.submission === decision.spec.submission) one.settle(started)
+      this.#starts.emit('start')
       return
     }
     const record = this.#records.find((one) => one.plan.uid === decision.plan.uid)
@@ -305,149 +289,5 @@ export class PlanFeed {
 
   #tell(plan: PlanRef, document: NodeDocument): void {
     for (const follower of this.#followers) if (follower.plan.uid === plan.uid) follower.push(document)
-  }
-}
-
-/** A client gets one of this many equal digests, in case it was too slow for the first. */
-const SAME_DIGESTS = 10
-/** States in one document. Each has 1 MiB at most, so they fit into a frame. */
-const PACKED_MAX = 16
-/** Editions in one document. Each has 5 MiB at most. */
-const EDITIONS_MAX = 6
-/** In a plan with more agents, progress waits for that of others: one write of many reports takes less CPU time, and fewer bytes. */
-const UNGATHERED_MAX = 8
-const GATHER_MS = 100
-
-/**
- * One client's queue: decisions always arrive, in order; a slow client misses progress. It leaves out what tells the client nothing
- * new, because each document takes CPU time from the lanes.
- */
-class Follower {
-  readonly plan: PlanRef
-  readonly done: Promise<void>
-  /** The client only wants the decisions after this sequence. One that asks every agent to abort wants none: each has all reports. */
-  readonly #after: number
-  readonly #channel: ClientChannel
-  readonly #queue: NodeDocument[] = []
-  readonly #packer = new Packer()
-  readonly #cursor = new EditionCursor()
-  /** Set while the queue has a place for editions. */
-  #offered: Editions | null = null
-  readonly #alive: NodeJS.Timeout
-  #wake: () => void = () => {}
-  #ended = false
-  /** The content of the last digest. */
-  #readiness = ''
-  /** The last `alive` said that there is a leader. */
-  #isLed = false
-  #hasSent = false
-  readonly #gathers: boolean
-  #gathering: NodeJS.Timeout | undefined
-
-  constructor(
-    channel: ClientChannel,
-    { plan, start }: KeptPlan,
-    after: number,
-    leaderless: () => Leaderless | null,
-    onDone: () => void,
-  ) {
-    this.plan = plan
-    this.#after = after
-    this.#gathers = start.members.length > UNGATHERED_MAX
-    this.#channel = channel
-    this.#alive = setInterval(() => this.#sayAlive(leaderless()), ALIVE_INTERVAL_MS)
-    this.#alive.unref()
-    this.done = this.#pump()
-      // The client has disconnected.
-      .catch(() => {})
-      .finally(() => {
-        clearInterval(this.#alive)
-        onDone()
-      })
-  }
-
-  push(document: NodeDocument): void {
-    if (this.#ended || (document.type === 'decision' && document.decision.sequence <= this.#after)) return
-    if (document.type === 'digest') {
-      const { digest } = document
-      const readiness = JSON.stringify({ ...digest, digestSequence: Math.floor(digest.digestSequence / SAME_DIGESTS) })
-      if (readiness === this.#readiness) return
-      this.#readiness = readiness
-    }
-    this.#hasSent = true
-    enqueue(this.#queue, document)
-    if (document.type === 'progress' && this.#gathers) this.#wakeSoon()
-    else this.#wake()
-  }
-
-  #wakeSoon(): void {
-    this.#gathering ??= setTimeout(() => {
-      this.#gathering = undefined
-      this.#wake()
-    }, GATHER_MS).unref()
-  }
-
-  /** Keeps a place in the queue. When its turn comes, the client gets the editions that are newest then. */
-  offer(editions: Editions): void {
-    const hasPlace = this.#offered !== null
-    this.#offered = editions
-    if (!hasPlace) this.push({ type: 'editions', editions: [] })
-  }
-
-  async #sendEditions(): Promise<void> {
-    const lacking = this.#offered?.all().filter((held) => this.#cursor.lacks(held)) ?? []
-    this.#queue.shift()
-    this.#offered = null
-
-    while (lacking.length > 0) {
-      const editions = lacking.splice(0, EDITIONS_MAX).map((held) => this.#cursor.tell(held))
-      await this.#channel.send({ type: 'editions', editions })
-    }
-  }
-
-  #sayAlive(leaderless: Leaderless | null): void {
-    const isKnown = this.#hasSent && this.#isLed && leaderless === null
-    if (!isKnown) this.push({ type: 'alive', leaderless })
-    this.#isLed = leaderless === null
-    this.#hasSent = false
-  }
-
-  end(document: FinishedDocument): void {
-    this.push(document)
-    this.#ended = true
-    this.#wake()
-  }
-
-  /** States that follow each other in the queue travel as one document, and so does gathered progress. */
-  #take(): unknown {
-    if (this.#gathers && this.#queue[0]?.type === 'progress') {
-      const end = this.#queue.findIndex(({ type }, at) => type !== 'progress' || at === SEVERAL_MAX)
-      return severalOf(this.#queue.splice(0, end === -1 ? this.#queue.length : end))
-    }
-
-    const packed: Packed[] = []
-    for (const document of this.#queue) {
-      if (document.type !== 'post' || packed.length === PACKED_MAX) break
-      packed.push(this.#packer.pack(stateKeyOf(document.post) ?? '', document))
-    }
-    this.#queue.splice(0, packed.length)
-    return packed.length === 0 ? this.#queue.shift() : { type: 'packed', packed }
-  }
-
-  async #pump(): Promise<void> {
-    while (true) {
-      if (this.#queue[0]?.type === 'editions') {
-        await this.#sendEditions()
-        continue
-      }
-      const document = this.#take()
-      if (document !== undefined) await this.#channel.send(document)
-      else if (this.#ended) return await this.#channel.close()
-      else {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve
-        })
-      }
-    }
   }
 }

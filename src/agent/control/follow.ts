@@ -4,21 +4,19 @@
  * quorum, counts only as long as no other peer knows more: then that peer is followed instead, from the last common decision.
  */
 
-import { addAbortListener } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { firstOf, type Member, majorityOf, type StopRequest, type SubmitOutcome } from '../../barrier/mod.ts'
-import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
-import { atMost } from '../../shared/system/at-most.ts'
+import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
 import { Scope } from '../../shared/system/scope.ts'
-import type { CommandNews } from '../../work/timed-command.ts'
-import { agentsOf } from './ask-peers.ts'
-import { Backlog, withSilenceLimit } from './backlog.ts'
+import { agentsOf, nextArrival } from './ask-peers.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
 import { FollowedPeers } from './followed-peers.ts'
+import { ALONE_AFTER_MS, RETRY_AFTER_MS, seekOverruling } from './overruling.ts'
 import { hasStoppedAlone, isDecided } from './plan-ends.ts'
+import { type ClientNews, Source } from './source.ts'
 import { AgentStopper, stopPatienceMs } from './stop-agents.ts'
 
-export interface FollowOptions {
+export interface FollowOptions extends ClientNews {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
   readonly plan: FollowedPlan
   /** Gets what is learned about each peer, for a caller that asks afterwards. */
@@ -40,10 +38,6 @@ export interface FollowOptions {
    * peer.
    */
   readonly onWaiting: (name: string) => void
-  /** Aborts the plan, for the signal's reason, which is a `StopRequest`. */
-  readonly abortPlan: AbortSignal
-  /** News of the submitter's commands, for the followed peer. Returns a function that ends the subscription. */
-  readonly watchCommands?: (tell: (news: CommandNews) => void) => () => void
   /** True once nobody waits for the end, so that no search for peers keeps the process alive. */
   readonly isUnwanted?: () => boolean
 }
@@ -70,14 +64,28 @@ type Finished = { readonly kind: 'finished' } & Pick<
   Extract<NodeDocument, { type: 'finished' }>,
   'status' | 'ending' | 'unilateral'
 >
-/** The peer continued without a quorum; the others may know more. */
-type Alone = { readonly kind: 'alone' }
 
-/** A peer that continued alone, and the last common decision, from which the others continue. */
-interface Only {
-  readonly peer: string
-  readonly agreed: { readonly after: number; readonly members: readonly Member[] }
-}
+/** How one peer's stream has ended. */
+type Heard =
+  | FollowEnd
+  /** The peer continued without a quorum; the others may know more. */
+  | { readonly kind: 'alone' }
+  /** The peer was lost, seems cut off, or doesn't know the plan. */
+  | { readonly kind: 'nothing' }
+
+const NOTHING = { kind: 'nothing' } as const
+
+/** Whose decisions count. */
+type Mode =
+  | { readonly is: 'group' }
+  /** A member has continued alone. Its stream waits, in case no other peer knows more. */
+  | { readonly is: 'doubting'; readonly source: Source; readonly since: number }
+  /** That member is followed. `after` and `members` are of the last common decision, from which the others may continue. */
+  | { readonly is: 'alone'; readonly peer: string; readonly after: number; readonly members: readonly Member[] }
+  /** Another peer knows more than that member, and is followed next. */
+  | { readonly is: 'overruled'; readonly source: Source }
+
+const GROUP: Mode = { is: 'group' }
 
 /** How long to wait for a peer after losing all of them. */
 const LOST_AFTER_MS = 10_000
@@ -85,10 +93,6 @@ const LOST_AFTER_MS = 10_000
 const SILENT_MAX_MS = 60_000
 /** By then other peers have been asked as well. Also the longest wait for a single answer. */
 const TELL_SILENCE_AFTER_MS = 8000
-/** Pause before a peer that couldn't be reached is tried again. */
-const RETRY_AFTER_MS = 500
-/** Time for connected peers to answer before one that continued alone is followed. */
-const ALONE_AFTER_MS = 2000
 const OPEN_TIMEOUT_MS = 3000
 /** If an abort isn't decided after this time, all agents are told. */
 const TELL_ALL_AFTER_MS = 500
@@ -99,13 +103,6 @@ const TELL_ALL_AFTER_MS = 500
  */
 export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
   return await new PlanFollower(options).run()
-}
-
-/** One peer's answer to the request. It is read at once, because the peer may end before the answer is needed. */
-interface Source {
-  readonly peer: PeerInfo
-  readonly backlog: Backlog
-  close(): void
 }
 
 class PlanFollower {
@@ -125,12 +122,7 @@ class PlanFollower {
   #heardAt = performance.now()
   #reachedAt = performance.now()
   #isSilenceTold = false
-  /** The first member that continued alone, in case no other peer knows more. */
-  #kept: { readonly source: Source; readonly since: number } | null = null
-  /** The member that continued alone, while it is followed. The decisions of other peers don't fit its own. */
-  #only: Only | null = null
-  /** A peer that knows more than that member; follow it next. */
-  #overruling: Source | null = null
+  #mode = GROUP
 
   constructor(options: FollowOptions) {
     this.#options = options
@@ -152,40 +144,71 @@ class PlanFollower {
     try {
       return await this.#run()
     } finally {
-      this.#kept?.source.close()
+      if ('source' in this.#mode) this.#mode.source.close()
     }
   }
 
+  /** Asks one peer after the other, until one tells an end that holds for all. */
   async #run(): Promise<FollowEnd> {
-    while (this.#options.isUnwanted?.() !== true && this.#mayHearMore()) {
-      if (this.#isStoppedEverywhere()) break
-      const overruling = this.#overruling
-      this.#overruling = null
-      const peer = overruling === null ? this.#pickPeer() : null
-      const source = overruling ?? (peer === null ? this.#takeKept() : await this.#open(peer))
-      const asked = source?.peer ?? peer
-      if (asked === null) {
-        // Peers that failed a moment ago may come back. But if the quorum was lost and all others were asked, nothing more
-        // will come.
-        if (this.#quorumLost !== null && this.#candidates().length === 0) return this.#lostFor(this.#quorumLost)
-        await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
-        continue
-      }
-      const known = this.#peers.of(asked.peerId)
-      known.hasEnd = false
-      if (source === null) known.seemsCutOff = true
-      const end = source === null ? null : await this.#listenUnlessOverruled(source)
-      if (end === null && this.#decidedEnd !== null) return this.#decidedEnd
-      if (end === null) known.retryAt = performance.now() + RETRY_AFTER_MS
-      // An excluded peer doesn't know how the plan ended for the others.
-      else if (end.kind === 'alone' || (end.kind === 'finished' && end.status === 'excluded')) known.isDone = true
-      else if (end.kind === 'finished' && (end.status === 'quorum_lost' || hasStoppedAlone(end))) {
-        // A majority may still decide, or go on without this peer.
-        known.isDone = true
-        this.#quorumLost = end
-      } else return end
+    while (this.#options.isUnwanted?.() !== true && this.#mayHearMore() && !this.#isStoppedEverywhere()) {
+      const next = this.#chooseNext()
+      if (next !== null) {
+        const end = await this.#follow(next)
+        if (end !== null) return end
+      } else if (this.#quorumLost !== null && this.#candidates().length === 0) break
+      // Peers that failed a moment ago may come back.
+      else await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
     }
     return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
+  }
+
+  /** Returns the peer to ask next, or its stream if that is open already. Null if no retry is due. */
+  #chooseNext(): PeerInfo | Source | null {
+    const mode = this.#mode
+    if (mode.is === 'overruled') {
+      this.#mode = GROUP
+      return mode.source
+    }
+
+    const candidates = this.#candidates()
+    const first = this.#peers.firstToAsk(candidates)
+    if (first !== undefined) return first
+
+    const isDoubtOver =
+      mode.is === 'doubting' && (candidates.length === 0 || performance.now() - mode.since >= ALONE_AFTER_MS)
+    if (!isDoubtOver) return this.#peers.dueAgain(candidates, performance.now()) ?? null
+
+    const peer = mode.source.peer.peerId
+    this.#mode = { is: 'alone', peer, after: this.#after, members: this.#members }
+    this.#peers.of(peer).isDone = false
+    return mode.source
+  }
+
+  /** Follows one peer as long as possible. Returns null if another one must be asked. */
+  async #follow(next: PeerInfo | Source): Promise<FollowEnd | null> {
+    const source = next instanceof Source ? next : await this.#open(next)
+    const known = this.#peers.of((next instanceof Source ? next.peer : next).peerId)
+    known.hasEnd = false
+    if (source === null) known.seemsCutOff = true
+
+    const heard = source === null ? NOTHING : await this.#listenUnlessOverruled(source)
+    if (heard.kind === 'nothing') {
+      known.retryAt = performance.now() + RETRY_AFTER_MS
+      return this.#decidedEnd
+    }
+
+    // An excluded peer doesn't know how the plan ended for the others.
+    if (heard.kind === 'alone' || (heard.kind === 'finished' && heard.status === 'excluded')) {
+      known.isDone = true
+      return null
+    }
+    // A majority may still decide, or go on without this peer.
+    if (heard.kind === 'finished' && (heard.status === 'quorum_lost' || hasStoppedAlone(heard))) {
+      known.isDone = true
+      this.#quorumLost = heard
+      return null
+    }
+    return heard
   }
 
   /** Sends the abort to every agent that may be alive, and records their answers. */
@@ -232,14 +255,11 @@ class PlanFollower {
     const silentMs = now - this.#heardAt
     const isEndless = this.#quorumLost === null && this.#options.mustWait?.(this.#accepted) === true
     const silent = isEndless && this.#members.length > 0 ? this.#members.map(({ name }) => name) : this.#silent()
+    this.#tellSilence(silent, silentMs)
     // After a lost quorum there already is an end to report: don't wait as long.
     if (silent.length > 0 && this.#quorumLost === null) this.#reachedAt = now
-    if (silentMs < TELL_SILENCE_AFTER_MS) this.#isSilenceTold = false
-    else if (silent.length > 0 && !this.#isSilenceTold) {
-      this.#isSilenceTold = true
-      this.#options.onSilent(this.#triedAmong(silent))
-    }
     if (isEndless) return true
+
     // Several silent agents may still decide an abort. A single one only gets the time that the user was told.
     const isLastWord = this.#options.abortPlan.aborted && this.#members.length === 1
     const usualMs = isLastWord ? this.#stopPatienceMs() : SILENT_MAX_MS
@@ -254,12 +274,16 @@ class PlanFollower {
     return stopPatienceMs(this.#members.length, this.#crowdedMs())
   }
 
-  /** Returns those of these agents that have failed to answer. The others haven't been asked yet, unless none of them can be. */
-  #triedAmong(names: readonly string[]): readonly string[] {
+  /** Names the silent agents, once for each long silence. It leaves out those that haven't been asked yet, unless that leaves none. */
+  #tellSilence(names: readonly string[], silentMs: number): void {
+    if (silentMs < TELL_SILENCE_AFTER_MS) this.#isSilenceTold = false
+    if (silentMs < TELL_SILENCE_AFTER_MS || names.length === 0 || this.#isSilenceTold) return
+    this.#isSilenceTold = true
+
     const untried = this.#candidates().filter(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
     const unasked = new Set(untried.map(({ name }) => name))
     const tried = names.filter((name) => !unasked.has(name))
-    return tried.length === 0 ? names : tried
+    this.#options.onSilent(tried.length === 0 ? names : tried)
   }
 
   /** Agents that may know of the plan, and aren't known to have ended. */
@@ -305,112 +329,53 @@ class PlanFollower {
 
   /** Returns the agents that may still have news of the plan, with the most promising first. */
   #candidates(): PeerInfo[] {
-    const isWanted = (peerId: string) => !this.#peers.of(peerId).isDone && (this.#only?.peer ?? peerId) === peerId
-    const candidates = this.#mayBeAlive().filter(({ peerId }) => isWanted(peerId))
-    // Those that can be asked at once come first, and of these the ones that may have a leader.
-    const place = ({ connected, peerId }: PeerInfo) =>
-      (connected ? 0 : 2) + (this.#peers.of(peerId).seemsCutOff ? 1 : 0)
-    return candidates.sort((a, b) => place(a) - place(b))
-  }
-
-  /** Returns the peer to ask next. Null if no retry is due, or if it is time to follow the member that continued alone. */
-  #pickPeer(): PeerInfo | null {
-    const candidates = this.#candidates()
-    // Each silent peer that is asked before this one would delay the end by seconds.
-    const withEnd = candidates.find(({ peerId }) => this.#peers.of(peerId).hasEnd)
-    if (withEnd !== undefined) return withEnd
-    const untried = candidates.find(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
-    if (untried !== undefined) return untried
-    if (this.#kept !== null && performance.now() - this.#kept.since >= ALONE_AFTER_MS) return null
-    const now = performance.now()
-    const retryAt = ({ peerId }: PeerInfo): number => this.#peers.of(peerId).retryAt
-    // The one that has waited longest comes first: two silent peers would otherwise take turns, and hide all others.
-    const due = candidates.filter((peer) => retryAt(peer) <= now)
-    return due.sort((a, b) => Number(b.connected) - Number(a.connected) || retryAt(a) - retryAt(b))[0] ?? null
-  }
-
-  /** The answer of the member that continued alone, once the others have had time to answer. */
-  #takeKept(): Source | null {
-    if (this.#kept === null) return null
-    const { source, since } = this.#kept
-    if (this.#candidates().length > 0 && performance.now() - since < ALONE_AFTER_MS) return null
-    this.#kept = null
-    this.#only = { peer: source.peer.peerId, agreed: { after: this.#after, members: this.#members } }
-    this.#peers.of(this.#only.peer).isDone = false
-    return source
+    const mode = this.#mode
+    // The decisions of other peers don't fit those that a member has made alone.
+    return this.#peers.withNews(this.#mayBeAlive().filter(({ peerId }) => mode.is !== 'alone' || mode.peer === peerId))
   }
 
   /**
-   * Does what `#listen` does. While a member that continued alone is followed, it also looks for a peer that knows more; if one returns, it
-   * goes back to the last common decision and returns null.
+   * Does what `#listen` does. While a member that continued alone is followed, it also looks for a peer that knows more. If there is one,
+   * it goes back to the last common decision.
    */
-  async #listenUnlessOverruled(source: Source): Promise<FollowEnd | Alone | null> {
-    const only = this.#only
-    if (only === null) return await this.#listen(source)
-    const over = new AbortController()
-    let hasEnded = false
-    const others = this.#seekOthers(only, over.signal, () => hasEnded)
-    const ended = this.#listen(source)
-    let first = await Promise.race([ended, others])
-    if (first !== null && 'kind' in first && first.kind === 'finished' && first.unilateral) {
-      // The others may still be running the plan as a group, whose results count more than those of one peer.
-      hasEnded = true
-      first = (await others) ?? first
+  async #listenUnlessOverruled(source: Source): Promise<Heard> {
+    const mode = this.#mode
+    if (mode.is !== 'alone') return await this.#listen(source)
+
+    using over = new Scope()
+    const aloneEnded = new AbortController()
+    const { mesh, onWaiting } = this.#options
+    const open = (peer: PeerInfo) => this.#open(peer, mode.after)
+    const search = { mesh, peers: this.#peers, alone: mode.peer, after: mode.after, aloneEnded: aloneEnded.signal }
+    const other = seekOverruling({ ...search, open, onWaiting }, over.signal)
+    const listened = this.#listen(source)
+
+    const first = (await Promise.race([listened, other])) ?? NOTHING
+    const isOwnEnd = !(first instanceof Source) && first.kind === 'finished' && first.unilateral
+    // The others may still be running the plan as a group, whose results count more than those of one peer.
+    if (isOwnEnd) aloneEnded.abort()
+    const winner = isOwnEnd ? ((await other) ?? first) : first
+    if (!(winner instanceof Source)) {
+      void other.then((late) => late?.close())
+      return winner
     }
-    over.abort()
-    if (first === null || 'kind' in first) {
-      void others.then((late) => late?.close())
-      return first
-    }
-    source.backlog.stop()
-    await ended
-    this.#overruling = first
-    this.#peers.of(only.peer).isDone = true
-    this.#only = null
-    this.#after = only.agreed.after
-    this.#members = only.agreed.members
+
+    source.close()
+    await listened
+    this.#peers.of(mode.peer).isDone = true
+    this.#mode = { is: 'overruled', source: winner }
+    this.#after = mode.after
+    this.#members = mode.members
     this.#decidedEnd = null
-    this.#options.onOverruled(this.#after)
-    return null
-  }
-
-  /**
-   * Resolves to a peer that knows a decision after the last common one. Null once `signal` fires, or if `isLast()` and nobody is
-   * known to be running the plan.
-   */
-  async #seekOthers({ peer: alone, agreed }: Only, signal: AbortSignal, isLast: () => boolean): Promise<Source | null> {
-    const dismissed = new Set([alone])
-    const silent = new Set<string>()
-    let isTold = false
-    for (let ticket = 0; !signal.aborted; ticket += 1) {
-      const others = agentsOf(this.#options.mesh).filter(
-        ({ connected, peerId }) => connected && !dismissed.has(peerId) && !this.#peers.of(peerId).isDone,
-      )
-      if (isLast() && others.every(({ peerId }) => silent.has(peerId))) return null
-      const next = others[ticket % Math.max(1, others.length)]
-      const source = next === undefined ? null : await this.#open(next, agreed.after)
-      const patience = AbortSignal.any([signal, AbortSignal.timeout(ALONE_AFTER_MS)])
-      const word = source === null ? 'nothing' : await firstWord(source, agreed.after, patience)
-      if (word === 'running' && isLast() && !isTold) {
-        isTold = true
-        this.#options.onWaiting(next?.name ?? '')
-      }
-      if (source !== null && word === 'more') return source
-      source?.close()
-      // It continued alone too, or isn't a member any more.
-      if (next !== undefined && word === 'nothing') silent.add(next.peerId)
-      else if (next !== undefined) silent.delete(next.peerId)
-      if (next !== undefined && word === 'never') dismissed.add(next.peerId)
-      else await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
-    }
-    return null
+    this.#options.onOverruled(mode.after)
+    return NOTHING
   }
 
   /** Drops the member that continued alone if the others have excluded it: its decisions don't fit theirs. */
-  #keepMember(): void {
-    if (this.#kept === null || this.#isMember(this.#kept.source.peer)) return
-    this.#kept.source.close()
-    this.#kept = null
+  #dropExcluded(): void {
+    if (this.#mode.is !== 'doubting' || this.#isMember(this.#mode.source.peer)) return
+    this.#mode.source.close()
+    this.#mode = GROUP
   }
 
   #isMember({ peerId }: Pick<PeerInfo, 'peerId'>): boolean {
@@ -426,54 +391,43 @@ class PlanFollower {
 
   /** Opens a stream to a peer, and submits or follows the plan on it. Returns null if the peer can't be reached. */
   async #open(peer: PeerInfo, after = this.#after): Promise<Source | null> {
-    const { mesh, abortPlan } = this.#options
-    let channel: ClientChannel
     try {
-      channel = await mesh.openClient(peer.peerId, AbortSignal.timeout(this.#patienceMs(OPEN_TIMEOUT_MS)))
+      const signal = AbortSignal.timeout(this.#patienceMs(OPEN_TIMEOUT_MS))
+      const channel = await this.#options.mesh.openClient(peer.peerId, signal)
       await channel.send(this.#request(after))
+      return new Source(peer, channel, this.#options, () => this.#patienceMs(SILENCE_MAX_MS))
     } catch {
       return null
     }
-    const send = (request: ClientRequest) => void channel.send(request).catch(() => {})
-    const sendAbort = () => send({ type: 'abort', ending: abortPlan.reason as StopRequest })
-    const unwatch = this.#options.watchCommands?.((news) => send({ type: 'commands', news }))
-    abortPlan.addEventListener('abort', sendAbort)
-    if (abortPlan.aborted) sendAbort()
-    const close = () => {
-      abortPlan.removeEventListener('abort', sendAbort)
-      unwatch?.()
-      void channel.close().catch(() => {})
-    }
-    return { peer, backlog: new Backlog(withSilenceLimit(channel, () => this.#patienceMs(SILENCE_MAX_MS))), close }
   }
 
-  /**
-   * Reads a peer's documents until one of them ends the following, and returns that end. Null if the peer was lost, seems cut off or
-   * doesn't know the plan.
-   */
-  async #listen(source: Source): Promise<FollowEnd | Alone | null> {
-    const { peer, backlog } = source
-    for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
-      const end = this.#take(next, peer)
+  /** Reads a peer's documents until one of them ends the following. */
+  async #listen(source: Source): Promise<Heard> {
+    const { peer } = source
+    for (let document = await source.next(); document !== undefined; document = await source.next()) {
       // A peer that doesn't know the plan, after a restart for example, can't tell how it ends.
-      this.#peers.of(peer.peerId).isStranger = end === null
-      if (end !== null) this.#heardAt = performance.now()
-      if (end === 'more' && !this.#isOnWrongSide(next, peer)) continue
-      if (end === 'more') break
-      if (end?.kind === 'alone' && this.#kept === null && this.#isMember(peer)) {
-        backlog.putBack(next)
-        this.#kept = { source, since: performance.now() }
+      this.#peers.of(peer.peerId).isStranger = document.type === 'no_plan'
+      if (document.type === 'no_plan') break
+
+      const heard = this.#take(document, peer)
+      this.#heardAt = performance.now()
+      if (heard === null && this.#isOnWrongSide(document, peer)) break
+      if (heard === null) continue
+
+      if (heard.kind === 'alone' && this.#mode.is === 'group' && this.#isMember(peer)) {
+        source.putBack(document)
+        this.#mode = { is: 'doubting', source, since: performance.now() }
       } else source.close()
-      return end
+      return heard
     }
     source.close()
-    return null
+    return NOTHING
   }
 
   /** Tells whether this peer may be on the smaller side of a split: it has no leader, and another peer may have one. */
   #isOnWrongSide(document: NodeDocument, { peerId }: PeerInfo): boolean {
     if (document.type === 'decision') this.#peers.forgetCuts()
-    if (document.type !== 'alive' || this.#only !== null) return false
+    if (document.type !== 'alive' || this.#mode.is === 'alone') return false
     const peer = this.#peers.of(peerId)
     // On a crowded host an election takes this long without any split.
     peer.seemsCutOff = document.leaderless !== null && document.leaderless.sinceMs >= this.#crowdedMs()
@@ -483,35 +437,33 @@ class PlanFollower {
     return this.#candidates().some((other) => other.connected && this.#isMember(other) && mayLead(other))
   }
 
-  /** Handles one document. Returns 'more' to go on reading, null if the peer doesn't know the plan, and otherwise the end. */
-  #take(document: NodeDocument, peer: PeerInfo): FollowEnd | Alone | null | 'more' {
+  /** Handles one document. Returns null to go on reading. */
+  #take(document: NodeDocument, peer: PeerInfo): Heard | null {
     switch (document.type) {
-      case 'no_plan':
-        return null
       case 'error':
         return { kind: 'error', code: document.code, message: document.message, exit: document.exit }
       case 'outcome':
         if (document.outcome.status !== 'accepted') return { kind: 'rejected', outcome: document.outcome }
         if (!this.#accepted) this.#passOn(document, peer)
         this.#accepted = true
-        return this.#options.detach ? { kind: 'accepted' } : 'more'
+        return this.#options.detach ? { kind: 'accepted' } : null
       case 'decision':
-        if (document.decision.sequence <= this.#after) return 'more'
-        if (document.unilateral && peer.peerId !== this.#only?.peer) return { kind: 'alone' }
+        if (document.decision.sequence <= this.#after) return null
+        if (document.unilateral && this.#mode.is !== 'alone') return { kind: 'alone' }
         this.#after = document.decision.sequence
         this.#members = document.decision.members
-        this.#keepMember()
+        this.#dropExcluded()
         this.#noteEnd(document)
         this.#passOn(document, peer)
-        return 'more'
+        return null
       case 'members':
-        if (document.sequence !== this.#after + 1) return 'more'
+        if (document.sequence !== this.#after + 1) return null
         // A peer that was excluded may be back.
         for (const { peer } of document.members)
           if (!this.#isMember({ peerId: peer })) this.#peers.of(peer).isDone = false
         this.#members = document.members
         this.#passOn(document, peer)
-        return 'more'
+        return null
       case 'finished': {
         const { status, ending, unilateral } = document
         this.#passOn(document, peer)
@@ -519,7 +471,7 @@ class PlanFollower {
       }
       default:
         this.#passOn(document, peer)
-        return 'more'
+        return null
     }
   }
 
@@ -534,42 +486,4 @@ class PlanFollower {
     else if (decision.kind === 'abort') this.#decidedEnd = { ...end, status: 'aborted', ending: decision.ending }
     else if (decision.sequence === this.#stages) this.#decidedEnd = { ...end, status: 'completed', ending: null }
   }
-}
-
-/** Whether a peer knows a common decision after `after`: 'more', not yet, or 'never'. 'running': it still works on the plan. */
-async function firstWord(
-  { backlog }: Source,
-  after: number,
-  signal: AbortSignal,
-): Promise<'more' | 'running' | 'nothing' | 'never'> {
-  if (signal.aborted) return 'nothing'
-  using _stopListener = addAbortListener(signal, () => backlog.stop())
-
-  let isRunning = false
-  for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
-    if (next.type === 'finished') return 'never'
-    if (next.type === 'alive') isRunning = true
-    if (next.type !== 'decision' || next.decision.sequence <= after) continue
-    if (next.unilateral) return 'never'
-    backlog.putBack(next)
-    return 'more'
-  }
-  return isRunning ? 'running' : 'nothing'
-}
-
-/** Waits until an agent is connected, and returns true. Returns false if there is none after `timeoutMs`, or at `stop`. */
-export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: AbortSignal): Promise<boolean> {
-  const found = () => agentsOf(mesh).some((peer) => peer.connected)
-  if (!found()) await nextArrival(mesh, timeoutMs, stop)
-  return found()
-}
-
-/** Resolves when the next agent joins, after `timeoutMs`, or at `stop`. */
-async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number, stop?: AbortSignal): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>()
-  const stopListening = mesh.onEvent((event) => {
-    if (event.type === 'peer_joined' && event.peer.role === 'agent') resolve()
-  })
-  await atMost(timeoutMs, promise, stop)
-  stopListening()
 }

@@ -8,6 +8,7 @@ import {
   type TooFew,
   type Unreported,
 } from '../../barrier/mod.ts'
+import type { PeerInfo } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { NodeDocument } from './client-protocol.ts'
 import { hasStoppedAlone } from './plan-ends.ts'
@@ -86,6 +87,25 @@ export class FollowedPeers {
   #narrow(stillWorking: readonly Unreported[]): void {
     const names = stillWorking.map(({ name }) => name)
     this.#stillWorking = new Set(names.filter((name) => this.mayStillWork(name)))
+  }
+
+  /** Returns those of these agents that may still have news: first the connected ones, and of these the ones that may have a leader. */
+  withNews(agents: readonly PeerInfo[]): PeerInfo[] {
+    const place = ({ connected, peerId }: PeerInfo) => (connected ? 0 : 2) + (this.of(peerId).seemsCutOff ? 1 : 0)
+    return agents.filter(({ peerId }) => !this.of(peerId).isDone).sort((a, b) => place(a) - place(b))
+  }
+
+  /** Returns an agent that has the end, or else one that has never failed. Each silent one that came first would delay the end by seconds. */
+  firstToAsk(agents: readonly PeerInfo[]): PeerInfo | undefined {
+    const withEnd = agents.find(({ peerId }) => this.of(peerId).hasEnd)
+    return withEnd ?? agents.find(({ peerId }) => this.of(peerId).retryAt === 0)
+  }
+
+  /** Returns the agent whose retry has been due longest. Two silent ones would otherwise take turns, and hide all others. */
+  dueAgain(agents: readonly PeerInfo[], now: number): PeerInfo | undefined {
+    const retryAt = ({ peerId }: PeerInfo): number => this.of(peerId).retryAt
+    const due = agents.filter((agent) => retryAt(agent) <= now)
+    return due.sort((a, b) => Number(b.connected) - Number(a.connected) || retryAt(a) - retryAt(b))[0]
   }
 
   forgetCuts(): void {

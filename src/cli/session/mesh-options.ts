@@ -1,7 +1,7 @@
 /** Shared by the commands that join a mesh. */
 
 import { stat } from 'node:fs/promises'
-import { waitForAgent } from '../../agent/control/follow.ts'
+import { waitForAgent } from '../../agent/control/ask-peers.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { inputError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'

@@ -1,12 +1,12 @@
 /** What the agents learn from a launcher, over real connections. */
 
 import { expect, it, vi } from 'vitest'
+import { waitForAgent } from '../../../src/agent/control/ask-peers.ts'
 import { EndedPeers } from '../../../src/agent/control/ended-peers.ts'
-import { PlanFeed } from '../../../src/agent/control/feed.ts'
-import { waitForAgent } from '../../../src/agent/control/follow.ts'
 import { type AgentView, newPlanView } from '../../../src/agent/control/progress.ts'
 import { serveClients } from '../../../src/agent/control/serve-clients.ts'
 import { World } from '../../mesh/helpers.ts'
+import { idleFeed } from './idle-feed.ts'
 
 it('agents hear of the end of a process that the launcher has started, and when it exited', async () => {
   await using world = await World.create()
@@ -20,7 +20,7 @@ it('agents hear of the end of a process that the launcher has started, and when 
   mesh.noteEvidence = ({ peer }, evidence) =>
     void told.push(`${peer} ${evidence.kind === 'gone' && evidence.msAgo !== undefined ? 'exited' : evidence.kind}`)
   const unused = { untilWritten: vi.fn(), onCommands: vi.fn(), onRefused: vi.fn(), onDefect: vi.fn() }
-  serveClients({ mesh, feed: new PlanFeed('a', () => null), version: '', runtime: '', ...unused })
+  serveClients({ mesh, feed: idleFeed('a'), version: '', runtime: '', ...unused })
   await waitForAgent(client.mesh, 60_000)
 
   const ended = new EndedPeers(client.mesh)

@@ -3,16 +3,16 @@
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Backlog } from '../../../src/agent/control/backlog.ts'
 import { ALIVE_INTERVAL_MS, type NodeDocument } from '../../../src/agent/control/client-protocol.ts'
-import { PlanFeed } from '../../../src/agent/control/feed.ts'
+import { Source } from '../../../src/agent/control/source.ts'
 import { ProgressReports } from '../../../src/agent/progress-reports.ts'
 import type { Leaderless } from '../../../src/barrier/mod.ts'
-import type { ClientChannel, MeshEvent } from '../../../src/mesh/mod.ts'
+import type { ClientChannel, MeshEvent, PeerInfo } from '../../../src/mesh/mod.ts'
 import type { PerfSample } from '../../../src/work/results/rows.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
 import { History } from '../../results/histories.ts'
 import { madeUpRun } from '../../results/samples.ts'
+import { idleFeed } from './idle-feed.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -24,8 +24,14 @@ const { start } = madeUpRun({
 const { plan } = start
 const finished = { type: 'finished', plan, status: 'completed', ending: null, unilateral: false } as const
 
+/** What a client makes of these documents. */
+function sourceOf(sent: readonly unknown[]): Source {
+  const channel = { peer: 'a', documents: Readable.from(sent), send: async () => {}, close: async () => {} }
+  return new Source({} as PeerInfo, channel, { abortPlan: new AbortController().signal }, () => 1000)
+}
+
 it('a plan that ended before its submitter arrived can still be followed', async () => {
-  const feed = new PlanFeed('a', () => null)
+  const feed = idleFeed('a')
   const sent: unknown[] = []
   let isDrained = false
   const drained = feed.drain(2000).then(() => {
@@ -45,7 +51,7 @@ it('a plan that ended before its submitter arrived can still be followed', async
 })
 
 it('a client that attaches after a takeover hears who leads', async () => {
-  const feed = new PlanFeed('a', () => null)
+  const feed = idleFeed('a')
   const sent: unknown[] = []
   const send = async (document: unknown) => void sent.push(document)
   const channel: ClientChannel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
@@ -56,7 +62,7 @@ it('a client that attaches after a takeover hears who leads', async () => {
 })
 
 it('states that wait together travel as one document, and the client gets each in its place', async () => {
-  const feed = new PlanFeed('a', () => null)
+  const feed = idleFeed('a')
   const sent: unknown[] = []
   const send = async (document: unknown) => void sent.push(JSON.parse(JSON.stringify(document)))
   const channel: ClientChannel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
@@ -66,15 +72,15 @@ it('states that wait together travel as one document, and the client gets each i
   feed.onMeshEvent({ ...finished, type: 'plan_finished', reports: [] })
   await feed.drain(1000)
   expect(sent).toMatchObject([{ packed: { length: 16 } }, { packed: { length: 4 } }, finished])
-  const backlog = new Backlog(Readable.from(sent))
-  for (const post of posts) expect(await backlog.next()).toEqual({ type: 'post', post })
-  expect(await backlog.next()).toEqual(finished)
+  const source = sourceOf(sent)
+  for (const post of posts) expect(await source.next()).toEqual({ type: 'post', post })
+  expect(await source.next()).toEqual(finished)
 })
 
 it('a client gets the newest progress of each of 1,000 agents, in a few documents', async () => {
   const agents = Array.from({ length: 1000 }, (_, at) => `host-${at}`)
   const members = agents.map((name) => ({ ...start.members[0], peer: name, name })) as typeof start.members
-  const feed = new PlanFeed('a', () => null)
+  const feed = idleFeed('a')
   const sent: unknown[] = []
   const send = async (document: unknown) => void sent.push(document)
   const channel: ClientChannel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
@@ -91,8 +97,8 @@ it('a client gets the newest progress of each of 1,000 agents, in a few document
   await vi.advanceTimersByTimeAsync(500)
 
   expect(sent).toHaveLength(4)
-  const backlog = new Backlog(Readable.from(sent))
-  for (const peer of agents) expect(await backlog.next()).toEqual({ type: 'progress', peer, ...reportOf(2) })
+  const source = sourceOf(sent)
+  for (const peer of agents) expect(await source.next()).toEqual({ type: 'progress', peer, ...reportOf(2) })
 })
 
 it('the progress of 200 agents with wide histograms takes less than 100 KB a second', async () => {
@@ -100,7 +106,7 @@ it('the progress of 200 agents with wide histograms takes less than 100 KB a sec
   const members = history.names.map((name) => {
     return { ...start.members[0], peer: createHash('sha256').update(name).digest('base64'), name }
   }) as typeof start.members
-  const feed = new PlanFeed('a', () => null)
+  const feed = idleFeed('a')
   let bytes = 0
   const send = async (document: unknown): Promise<void> => {
     bytes += JSON.stringify(document).length
@@ -129,14 +135,14 @@ it('the progress of 200 agents with wide histograms takes less than 100 KB a sec
 })
 
 it('a node does not wait forever for a submitter', async () => {
-  const drained = new PlanFeed('a', () => null).drain(2000)
+  const drained = idleFeed('a').drain(2000)
   await vi.advanceTimersByTimeAsync(2000)
   await drained
 })
 
 it('a client gets only news, and a sign of life if there is none', async () => {
   let leaderless: Leaderless | null = null
-  const feed = new PlanFeed('a', () => leaderless)
+  const feed = idleFeed('a', () => leaderless)
   const sent: NodeDocument[] = []
   const send = async (document: unknown) => void sent.push(document as NodeDocument)
   const channel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }

@@ -2,18 +2,18 @@
 
 import { expect, it } from 'vitest'
 import type { AskedMesh } from '../../../src/agent/control/ask-peers.ts'
-import { PlanFeed } from '../../../src/agent/control/feed.ts'
 import { untilWritten } from '../../../src/agent/control/members-written.ts'
 import { serveClients } from '../../../src/agent/control/serve-clients.ts'
 import type { Decision } from '../../../src/barrier/mod.ts'
 import { met, type TestPeer, World } from '../../mesh/helpers.ts'
+import { idleFeed } from './idle-feed.ts'
 
 const leftBy = (name: string) => ({ folder: `file:///${name}/`, names: ['.paceline-in-use'], reason: 'it is busy' })
 
 function serve({ mesh, name }: TestPeer): void {
   const unused = { version: '', runtime: '', onCommands: () => {}, onRefused: () => {}, onDefect: () => {} }
   const untilWritten = async () => ({ type: 'written' as const, isWhole: true, left: [leftBy(name)] })
-  serveClients({ mesh, feed: new PlanFeed(name, () => null), untilWritten, ...unused })
+  serveClients({ mesh, feed: idleFeed(name), untilWritten, ...unused })
 }
 
 it('a connected agent asks the others', async () => {

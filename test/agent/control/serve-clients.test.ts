@@ -1,10 +1,10 @@
 /** The node's side of a client's request, over a real connection. */
 
 import { expect, it } from 'vitest'
-import { PlanFeed } from '../../../src/agent/control/feed.ts'
 import { serveClients } from '../../../src/agent/control/serve-clients.ts'
 import { World } from '../../mesh/helpers.ts'
 import { madeUpRun } from '../../results/samples.ts'
+import { idleFeed } from './idle-feed.ts'
 
 const { start } = madeUpRun({
   agents: ['a'],
@@ -14,7 +14,7 @@ const { start } = madeUpRun({
 it('a node stops sending to a client that has moved on to another peer', async () => {
   await using world = await World.create()
   const [{ mesh }, client] = [await world.peer('a'), await world.peer('client', { role: 'client' })]
-  const feed = new PlanFeed('a', () => null)
+  const feed = idleFeed('a')
   feed.onMeshEvent({ type: 'decided', decision: start, unilateral: false, waitedMs: 0 })
   const troubles: unknown[] = []
   const note = (trouble: unknown) => void troubles.push(trouble)

@@ -1,11 +1,11 @@
 /** A refusal names the agents that another node than the leader has rejected. Real nodes on loopback. */
 
 import { expect, it } from 'vitest'
-import { PlanFeed } from '../../../src/agent/control/feed.ts'
 import { serveClients } from '../../../src/agent/control/serve-clients.ts'
 import { TurnedAwayList } from '../../../src/agent/control/turned-away.ts'
 import { explainRefusal } from '../../../src/cli/session/missing-agents.ts'
 import { generateSecret, normalizeSecret } from '../../../src/mesh/mod.ts'
+import { idleFeed } from '../../agent/control/idle-feed.ts'
 import { barrierPlan } from '../../mesh/barriers.ts'
 import { type TestPeer, World } from '../../mesh/helpers.ts'
 
@@ -15,7 +15,7 @@ function serve({ mesh, name }: TestPeer): void {
   const turnedAway = new TurnedAwayList()
   mesh.onEvent((event) => turnedAway.note(event))
   const unused = { untilWritten: async () => null, onCommands: () => {}, onRefused: () => {}, onDefect: () => {} }
-  serveClients({ mesh, feed: new PlanFeed(name, () => null), turnedAway, version: '', runtime: '', ...unused })
+  serveClients({ mesh, feed: idleFeed(name), turnedAway, version: '', runtime: '', ...unused })
 }
 
 it('a refusal names a node with another run ID, and the host of one with another secret', async () => {
