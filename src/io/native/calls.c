@@ -109,10 +109,11 @@ static int64_t lock(const Request *r, int fd, int how) {
   return failed == -EBADF && fd >= 0 ? 0 : failed;
 }
 
+/** A folder that was removed while it is open has no names, as for readdir(3). */
 static int64_t count_names(Files *io, int fd) {
   int64_t bytes = call(SYS_getdents64, fd, (long)io->buffer, LIST_BYTES, 0, 0), names = 0;
   for (int64_t at = 0; at < bytes; at += ((struct dirent64 *)(io->buffer + at))->d_reclen) names++;
-  return bytes < 0 ? bytes : names;
+  return bytes < 0 && bytes != -ENOENT ? bytes : names;
 }
 
 static int64_t truncate_by_name(Files *io, const Request *r, const char *name) {

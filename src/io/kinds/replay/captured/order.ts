@@ -1,9 +1,9 @@
 /** Finds which calls of other threads a call must wait for. A thread keeps its own order anyway. Pure. */
 
 import type { Rehearsed } from './rehearsal.ts'
-import { parentOf } from './tree.ts'
+import { type Entry, parentOf } from './tree.ts'
 
-/** What threads may share: a name, or an open file. Calls are named by their positions; -1 is none. */
+/** What threads may share: a name, an open file, or the contents of a file. Calls are named by their positions; -1 is none. */
 interface Shared {
   changedBy: number
   grownBy: number
@@ -13,15 +13,16 @@ interface Shared {
 
 /** Hears the calls of a log in their order. */
 export class Order {
-  readonly #shared = new Map<string | number, Shared>()
+  readonly #shared = new Map<string | number | Entry, Shared>()
 
   /**
    * Returns the earlier calls that must have ended before this one. A change of a name waits for all that has used it, also as a folder, and
-   * each use waits for the change before. A read also waits for the write that has made its file long enough.
+   * each use waits for the change before. A truncation is such a change of the contents. A read also waits for the write that has
+   * made its file long enough.
    */
-  waitsOf({ op, file, to, place, changesName, grows }: Rehearsed, position: number, thread: number): number[] {
+  waitsOf({ op, file, to, place, changesName, contents, size }: Rehearsed, position: number, thread: number): number[] {
     const waits: number[] = []
-    const take = (key: string | number, changes: boolean): Shared => {
+    const take = (key: string | number | Entry, changes: boolean): Shared => {
       const shared = this.#shared.getOrInsertComputed(key, newShared)
       waits.push(shared.changedBy)
       if (!changes) shared.usedBy.set(thread, position)
@@ -34,9 +35,12 @@ export class Order {
     }
 
     if (place >= 0) take(place, op === 'open' || op === 'close')
-    const name = take(file, changesName)
-    if (op === 'read') waits.push(name.grownBy)
-    if (grows) name.grownBy = position
+    take(file, changesName)
+    if (contents !== undefined) {
+      const shared = take(contents, size === 'set')
+      if (op === 'read') waits.push(shared.grownBy)
+      if (size === 'grows') shared.grownBy = position
+    }
     if (to !== undefined) take(to, true)
 
     const isByName = place < 0 || op === 'open'

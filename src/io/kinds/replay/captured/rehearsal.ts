@@ -3,8 +3,8 @@
  * the names that it must keep its order on. A call that can't succeed in a new folder is found here, so a replay's errors are the storage's. Pure.
  */
 
-import type { CapturedCall, How } from '../../../../work/kinds/replay/captured-rows.ts'
-import { type Entry, isEmpty, Tree } from './tree.ts'
+import type { CallName, CapturedCall, How } from '../../../../work/kinds/replay/captured-rows.ts'
+import { type Entry, isEmpty, settled, Tree } from './tree.ts'
 
 /** A call as the replay makes it. */
 export interface Rehearsed extends Pick<CapturedCall, 'op' | 'to'> {
@@ -15,10 +15,12 @@ export interface Rehearsed extends Pick<CapturedCall, 'op' | 'to'> {
   readonly offset: number
   readonly bytes: number
   readonly how: readonly How[]
-  /** Whether it creates, empties, renames or removes its names. */
+  /** Whether it creates, renames or removes its names. */
   readonly changesName: boolean
-  /** Whether it makes its file longer. */
-  readonly grows: boolean
+  /** The file whose contents it uses. That may have several names, or none. */
+  readonly contents?: Entry
+  /** What it does to the size of that file: it makes it longer, or sets it. */
+  readonly size?: 'grows' | 'set'
 }
 
 type Changes = Partial<Rehearsed>
@@ -29,6 +31,14 @@ interface OpenFile {
 }
 
 const MAKES = { mkdir: 'folder', symlink: 'link' } as const
+const FOR_FILES: readonly CallName[] = ['read', 'write', 'allocate', 'truncate']
+/** The other calls by name work on any kind of entry. */
+const NEEDS: Partial<Record<CallName, Entry['kind']>> = {
+  rmdir: 'folder',
+  delete: 'file',
+  truncate: 'file',
+  link: 'file',
+}
 
 /** Follows one log from its first call on. */
 export class Rehearsal {
@@ -46,7 +56,7 @@ export class Rehearsal {
     let changes: Changes | null
     if (op === 'open') changes = this.#openFile(call)
     else changes = handle === undefined ? this.#byName(call) : this.#byHandle(call, handle)
-    return changes && { op, file, to, place: -1, offset, bytes, how, changesName: false, grows: false, ...changes }
+    return changes && { op, file, to, place: -1, offset, bytes, how, changesName: false, ...changes }
   }
 
   #openFile({ file = '', handle, thread, how = [] }: CapturedCall): Changes | null {
@@ -54,8 +64,8 @@ export class Rehearsal {
     if (handle === undefined || this.#open.has(handle) || (file !== '' && !tree.folderAround(file))) return null
 
     const wantsFolder = how.includes('folder') || how.includes('unnamed')
-    const found = how.includes('create') ? tree.find(file) : tree.expect(file, wantsFolder ? 'folder' : 'file')
-    if (found?.kind === 'file' && wantsFolder && found.origin !== null && found.size === 0) found.kind = 'folder'
+    const kind = wantsFolder ? 'folder' : 'file'
+    const found = how.includes('create') ? settled(tree.find(file), kind) : tree.expect(file, kind)
     if (wantsFolder && found?.kind !== 'folder') return null
     if (found?.kind === 'link' && !how.includes('path-only')) return null
 
@@ -68,15 +78,16 @@ export class Rehearsal {
     this.#open.set(handle, { entry, place })
     this.mostOpen = Math.max(this.mostOpen, this.#open.size)
     entry.path = file
-    return { place, how: waysToOpen(how, found, entry), changesName: found === undefined || isEmptied }
+    const emptied = isEmptied ? ({ contents: entry, size: 'set' } as const) : {}
+    return { place, how: waysToOpen(how, found, entry), changesName: found === undefined, ...emptied }
   }
 
   #byHandle({ op, thread, offset, bytes = 0, asked, how = [] }: CapturedCall, handle: number): Changes | null {
     const open = this.#open.get(handle)
     if (open === undefined) return null
     const { entry, place } = open
-    const same = { file: entry.path, place }
-    const isFile = entry.kind === 'file'
+    const same = { file: entry.path, place, contents: entry }
+    if (FOR_FILES.includes(op) && entry.kind !== 'file') return null
 
     switch (op) {
       case 'close':
@@ -85,17 +96,17 @@ export class Rehearsal {
         return same
       case 'read':
         if (bytes > 0) this.tree.expectSize(entry, (offset ?? 0) + bytes)
-        return isFile ? { ...same, bytes: asked ?? bytes } : null
+        return { ...same, bytes: asked ?? bytes }
       case 'write':
       case 'allocate': {
         const start = offset ?? entry.size
         const grows = bytes > 0 && start + bytes > entry.size && !how.includes('keep-size')
         if (grows) this.tree.resize(entry, start + bytes)
-        return isFile ? { ...same, offset: start, grows } : null
+        return { ...same, offset: start, ...(grows && { size: 'grows' }) }
       }
       case 'truncate':
         this.tree.resize(entry, bytes)
-        return isFile ? { ...same, changesName: true } : null
+        return { ...same, size: 'set' }
       case 'list':
         return entry.kind === 'folder' ? same : null
       default:
@@ -112,24 +123,23 @@ export class Rehearsal {
       return { changesName: true }
     }
 
-    const entry = tree.expect(file, op === 'rmdir' ? 'folder' : 'file')
+    const entry = tree.expect(file, NEEDS[op])
     if (entry === undefined) return null
     if (op === 'chmod') return entry.kind === 'link' ? null : {}
     if (op === 'chown' || op === 'touch') return {}
+    if (op === 'truncate' && entry.kind === 'file') {
+      tree.resize(entry, bytes)
+      return { contents: entry, size: 'set' }
+    }
     if (file === '') return null
 
     const isPossible =
-      op === 'rename' || op === 'link' ? this.#giveName(op, entry, file, to) : this.#take(op, entry, file, bytes)
+      op === 'rename' || op === 'link' ? this.#giveName(op, entry, file, to) : this.#remove(op, entry, file)
     return isPossible ? { changesName: true } : null
   }
 
-  /** Truncates or removes an entry. False if that isn't possible. */
-  #take(op: CapturedCall['op'], entry: Entry, file: string, bytes: number): boolean {
-    if (op === 'truncate' && entry.kind === 'file') {
-      this.tree.resize(entry, bytes)
-      return true
-    }
-
+  /** Removes an entry. False if that isn't possible. */
+  #remove(op: CapturedCall['op'], entry: Entry, file: string): boolean {
     const isFolder = entry.kind === 'folder'
     if (op === 'rmdir' ? !isFolder || !isEmpty(entry) : op !== 'delete' || isFolder) return false
     this.tree.name(file, null)
@@ -145,6 +155,11 @@ export class Rehearsal {
     const replaced = tree.find(to)
     // A rename between two names of one file leaves both.
     if (replaced === entry) return op === 'rename'
+    // Only an entry of its own kind can be replaced.
+    if (replaced !== undefined) {
+      settled(entry, replaced.kind === 'folder' ? 'folder' : 'file')
+      settled(replaced, entry.kind === 'folder' ? 'folder' : 'file')
+    }
     const isFolder = entry.kind === 'folder'
     if (op === 'link' && (isFolder || replaced !== undefined)) return false
     if (replaced !== undefined && (isFolder !== (replaced.kind === 'folder') || !isEmpty(replaced))) return false

@@ -3,12 +3,14 @@
 import type { Space } from '../../../../work/safeguards.ts'
 
 export interface Entry {
-  kind: 'file' | 'folder' | 'link'
+  /** A stat or a rename doesn't say what it has found. If no later call does, the replay makes a file. */
+  kind: 'file' | 'folder' | 'link' | 'unknown'
   size: number
   /** Its path before the program began. Null if the program has made it. */
   readonly origin: string | null
-  /** Its size then. */
+  /** Its size then. Reads may show that, until the program resizes it. */
   firstSize: number
+  isResized: boolean
   /** Of a folder. Null stands for a name that the program has removed. */
   readonly children: Map<string, Entry | null>
   /** The name by which it was last reached. */
@@ -34,11 +36,11 @@ export class Tree {
    * Returns what has this path now, for a call that has found something there. If the log hasn't shown it yet, it must have existed before.
    * Undefined if it can't have, because the program has removed that name or made its folder: then another program has made it.
    */
-  expect(path: string, kind: Entry['kind'] = 'file'): Entry | undefined {
+  expect(path: string, kind: Entry['kind'] = 'unknown'): Entry | undefined {
     if (path === '') return this.#root
     const parent = this.folderAround(path)
     const name = nameOf(path)
-    if (parent?.origin == null || parent.children.has(name)) return parent?.children.get(name) ?? undefined
+    if (parent?.origin == null || parent.children.has(name)) return settled(parent?.children.get(name), kind)
 
     const entry = newEntry(kind, path, parent.origin === '' ? name : `${parent.origin}/${name}`)
     parent.children.set(name, entry)
@@ -49,8 +51,6 @@ export class Tree {
   /** Returns the folder that has this path, as `expect` does. */
   folderAround(path: string): Entry | undefined {
     const folder = this.expect(parentOf(path), 'folder')
-    // A stat doesn't say what it has found.
-    if (folder?.kind === 'file' && folder.origin !== null && folder.size === 0) folder.kind = 'folder'
     return folder?.kind === 'folder' ? folder : undefined
   }
 
@@ -76,11 +76,12 @@ export class Tree {
   resize(entry: Entry, size: number): void {
     this.#add(size - entry.size, 0)
     entry.size = size
+    entry.isResized = true
   }
 
   /** Notes that a file has at least this size. If the program hasn't changed it, it had that size before. */
   expectSize(entry: Entry, size: number): void {
-    if (entry.origin === null || entry.size !== entry.firstSize || size <= entry.size) return
+    if (entry.origin === null || entry.isResized || size <= entry.size) return
     entry.firstSize = size
     entry.size = size
   }
@@ -101,9 +102,15 @@ export class Tree {
   *files(folder = this.#root, start = ''): Generator<[string, number]> {
     for (const [name, entry] of folder.children) {
       if (entry?.kind === 'folder') yield* this.files(entry, `${start}${name}/`)
-      if (entry?.kind === 'file') yield [start + name, entry.size]
+      else if (entry !== null && entry.kind !== 'link') yield [start + name, entry.size]
     }
   }
+}
+
+/** Returns the entry. If its kind was unknown, it now has this one. */
+export function settled(entry: Entry | null | undefined, kind: Entry['kind']): Entry | undefined {
+  if (entry?.kind === 'unknown') entry.kind = kind
+  return entry ?? undefined
 }
 
 /** Tells whether a folder has no entries now. */
@@ -121,5 +128,5 @@ function nameOf(path: string): string {
 }
 
 function newEntry(kind: Entry['kind'], path: string, origin: string | null): Entry {
-  return { kind, size: 0, origin, firstSize: 0, children: new Map(), path }
+  return { kind, size: 0, origin, firstSize: 0, isResized: false, children: new Map(), path }
 }
