@@ -3,7 +3,6 @@
 import { hostname } from 'node:os'
 import { type AgentOptions, startAgent, warn } from '../../agent/agent.ts'
 import { PlanFeed } from '../../agent/control/feed.ts'
-
 import { peerStatus, serveClients } from '../../agent/control/serve-clients.ts'
 import { TurnedAwayList } from '../../agent/control/turned-away.ts'
 import type { HttpServer, openNodePages } from '../../agent/live/mod.ts'

@@ -50,7 +50,9 @@ class Session implements Followed {
   readonly results: HeardResults
   readonly followedPeers = new FollowedPeers()
   planNumber = 0
+  /** Tells the plan's commands whether the agents still hear this process. */
   readonly #contact: Contact
+  /** The commands of `before` and `during` that run on this machine. */
   readonly #commands: TimedCommands
   /** Asks the agents to abort the plan. */
   readonly #abort = new AbortController()
@@ -74,23 +76,30 @@ class Session implements Followed {
   }
 
   async run(): Promise<Heard> {
-    const { mesh, stop, servers, watcher, peers, failed } = this.options
+    const { mesh, stop, servers, watcher } = this.options
     using _onStop = addAbortListener(stop.orderly, () => this.#onStop(stop.orderly.reason))
     servers?.follow({ mesh, watcher, folder: () => this.results.dir, tell: (line) => this.display.announce(line) })
 
-    const quit = AbortSignal.any([stop.atOnce, this.#leave.signal])
-    const gaveUp = peers.are === 'on_hosts' ? peers.gaveUp : undefined
-    const anyOfThem = AbortSignal.any([quit, failed, gaveUp].filter((signal) => signal !== undefined))
-    let end = await untilAborted(anyOfThem, this.#followPlan())
-    if (end === 'late') {
-      if (quit.aborted) return await outcomeAfterQuit(this, stop.orderly.reason)
-      failed?.throwIfAborted()
-      end = endAfterSilence(this, gaveUp?.reason)
-    }
+    const end = await this.#waitForEnd()
+    if (end.kind === 'quit') return await outcomeAfterQuit(this, stop.orderly.reason)
 
     await Promise.all([this.results.flush(), this.#commands.finish()])
     this.#state = 'closing'
     return await outcomeAfterEnd(this, end)
+  }
+
+  /** Waits until the plan ends, the user quits, or the hosts give up. Throws if a peer fails to start first. */
+  async #waitForEnd(): Promise<FollowEnd | { readonly kind: 'quit' }> {
+    const { stop, peers, failed } = this.options
+    const quit = AbortSignal.any([stop.atOnce, this.#leave.signal])
+    const gaveUp = peers.are === 'on_hosts' ? peers.gaveUp : undefined
+    const interrupted = AbortSignal.any([quit, failed, gaveUp].filter((signal) => signal !== undefined))
+
+    const end = await untilAborted(interrupted, this.#followPlan())
+    if (end !== 'late') return end
+    if (quit.aborted) return { kind: 'quit' }
+    failed?.throwIfAborted()
+    return endAfterSilence(this, gaveUp?.reason)
   }
 
   #followPlan(): Promise<FollowEnd> {
@@ -188,6 +197,8 @@ class Session implements Followed {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#state = 'closed'
     this.#commands.cancel()
+
+    // The servers may still have a warning for the display, so these two go last.
     using _results = this.results
     using _display = this.display
     const { servers } = this.options

@@ -32,7 +32,7 @@ export interface Learned {
   /** The agents that hadn't confirmed the abort, and whose processes have ended. */
   readonly stopped?: readonly string[]
   /** The result folder has got reports that missed the end of the plan. */
-  readonly hasLateWork?: boolean
+  readonly hasLateWork?: boolean | undefined
   /** Reads and compares the decision logs of the agents, if the command can get at them. */
   readonly readLogs?: (dir: string, agents: readonly string[]) => Promise<KillLogs | undefined>
 }
@@ -43,23 +43,19 @@ export async function settle(heard: Heard, learned: Learned, quit?: AbortSignal)
   const end = { ...known, aftermath: learned.aftermath }
   if (end.summary === null) return { ...end, details: { failedOutput, unconfirmed: mayStillWork } }
 
-  const dir = wholeFolder(end)
-  const logs =
-    end.results && wantsDecisionLogs(end) ? await learned.readLogs?.(end.results.dir, end.summary.agents) : undefined
-  if (dir !== null && logs !== undefined) await writeLogComparison(dir, logs).catch(warnOfUpdate)
-
+  const { results } = end
+  const logs = results && wantsDecisionLogs(end) ? await learned.readLogs?.(results.dir, end.summary.agents) : undefined
   const facts = {
     stopped: learned.stopped ?? [],
     left: [...locksLeft(end), ...(learned.aftermath?.left ?? [])],
     disagreement: logs?.decisions.disagreement ?? null,
   }
-  const hasNews = learned.hasLateWork === true || facts.stopped.length > 0 || worsensVerdict(facts)
-  const rebuilt = dir !== null && hasNews ? await addToFolder(dir, facts, quit) : null
-  if (dir !== null && !hasNews && logs !== undefined) await writeReport(dir).catch(warnOfUpdate)
-  if (rebuilt === null && learned.hasLateWork)
-    say(`"paceline report ${dir}" adds the work that missed the end of the plan`)
 
-  const summary = rebuilt ?? withLateFacts(end.summary, facts)
+  const dir = wholeFolder(end)
+  const ofFolder =
+    dir === null ? null : await updateFolder(dir, { facts, logs, hasLateWork: learned.hasLateWork }, quit)
+  const summary = ofFolder ?? withLateFacts(end.summary, facts)
+
   const details = {
     failedOutput,
     killedHere,
@@ -83,18 +79,35 @@ export function hasPlannedFaults({ summary }: Outcome): boolean {
   return summary !== null && plannedFaultsIn(summary).length > 0
 }
 
-function worsensVerdict({ left, disagreement }: LateFacts): boolean {
-  return left.length > 0 || disagreement !== null
+interface Update extends Pick<Learned, 'hasLateWork'> {
+  readonly facts: LateFacts
+  readonly logs: KillLogs | undefined
 }
 
-/** Returns the new summary. Null if the user quits, or after a warning: the folder then stays as it was. */
-async function addToFolder(dir: string, facts: LateFacts, quit?: AbortSignal): Promise<RunSummary | null> {
-  const rebuilding = remakeFolder(dir, facts).catch(warnOfUpdate)
-  // The folder must not keep a better verdict than the last screen.
-  if (quit === undefined || worsensVerdict(facts)) return await rebuilding
+/** Returns the folder's new summary. Null if it has none, because nothing is new, or the user has quit, or after a warning. */
+async function updateFolder(
+  dir: string,
+  { facts, logs, hasLateWork }: Update,
+  quit?: AbortSignal,
+): Promise<RunSummary | null> {
+  if (logs !== undefined) await writeLogComparison(dir, logs).catch(warnOfUpdate)
 
-  const summary = await waitOrQuit(() => 'updating the results', rebuilding, quit)
-  return summary === 'late' ? null : summary
+  const isWorse = facts.left.length > 0 || facts.disagreement !== null
+  if (!isWorse && !hasLateWork && facts.stopped.length === 0) {
+    // Only the page shows that the logs agree.
+    if (logs !== undefined) await writeReport(dir).catch(warnOfUpdate)
+    return null
+  }
+
+  const remaking = remakeFolder(dir, facts).catch(warnOfUpdate)
+  // The folder must not keep a better verdict than the last screen, so the user can't quit that.
+  const summary = await (isWorse || quit === undefined
+    ? remaking
+    : waitOrQuit(() => 'updating the results', remaking, quit))
+  if (summary !== null && summary !== 'late') return summary
+
+  if (hasLateWork) say(`"paceline report ${dir}" adds the work that missed the end of the plan`)
+  return null
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { rm } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
-
 import { hasRejoin, timeNeeded, withAgents } from '../../../plan/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { checkAgentsFit } from '../../session/agent-flags.ts'
