@@ -16,7 +16,7 @@ import { HostWarnings } from './problems.ts'
 
 /** A peer logs its end after it has written its results. */
 const WRITE_MS = 5000
-/** The hosts look at their peers once a second. If an abort takes longer than this, the user is told whom it waits for. */
+/** If an abort takes longer than this, the user is told whom it waits for. */
 const TELL_AFTER_MS = 3000
 
 export interface Aborted {

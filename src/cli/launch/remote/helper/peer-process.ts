@@ -14,7 +14,7 @@ import { type AnswerTo, type PlanEvent, planEventSchema } from './requests.ts'
 /** After each signal, the process is looked at this often, and this far apart. */
 const STOP_LOOKS = 50
 const STOP_LOOK_MS = 100
-const ABORT_LOOK_MS = 1000
+const ABORT_LOOK_MS = 200
 
 /** Each method throws if it can't find out what has become of the peer. */
 export class PeerProcess {
@@ -66,13 +66,10 @@ export class PeerProcess {
     await writeFile(path.join(this.#folder, REASON_FILE), reason).catch(() => {})
     send(pid, KILLED_SIGNAL)
 
-    for (let waitedMs = 0; ; waitedMs += ABORT_LOOK_MS) {
+    for (const end = performance.now() + waitMs; ; await sleep(ABORT_LOOK_MS)) {
       const isAlive = await this.#worksInFolder(pid)
       const event = await lastPlanEvent(`/proc/self/fd/${log.fd}`)
-      if (!isAlive || waitedMs >= waitMs) return { isAlive, event }
-      // The peer exits a moment after its decision.
-      if (event !== null && isDecided(event)) return { isAlive: await this.#worksInFolder(pid), event }
-      await sleep(ABORT_LOOK_MS)
+      if (!isAlive || (event !== null && isDecided(event)) || performance.now() >= end) return { isAlive, event }
     }
   }
 
