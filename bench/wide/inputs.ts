@@ -1,5 +1,7 @@
 /** Made-up logs for replays. Each function writes a file for one job, and returns its path. */
 
+import { CAPTURE_HEADER } from '../../src/work/kinds/replay/captured-rows.ts'
+import { mix32 } from '../../src/work/random.ts'
 import type { Site } from './site.ts'
 
 const OPERATIONS_PER_SECOND = 10_000
@@ -10,6 +12,25 @@ export function writeLog(site: Site, op: 'GET' | 'PUT', count: number, uriOf: (a
   const timeOf = (at: number): string => new Date(BEGAN_AT + (1000 * at) / OPERATIONS_PER_SECOND).toISOString()
   const rows = Array.from({ length: count }, (_, at) => `${op},${uriOf(at)},4096,${timeOf(at)}\n`)
   return site.write('log.csv', `op,file,bytes,start\n${rows.join('')}`)
+}
+
+const CAPTURED_BLOCKS = 2048
+
+/** The log of a program that reads `count` blocks of 4 KiB all over one file. */
+export function writeCapture(site: Site, count: number): string {
+  const call = { thread: 0, pause: 0, took: 1, handle: 0 }
+  const read = (at: number) => ({
+    ...call,
+    op: 'read',
+    offset: 4096 * (mix32(at) & (CAPTURED_BLOCKS - 1)),
+    bytes: 4096,
+  })
+  const rows = [
+    { op: 'had', file: 'data', bytes: 4096 * CAPTURED_BLOCKS },
+    { ...call, op: 'open', file: 'data', how: ['read'] },
+    ...Array.from({ length: count }, (_, at) => read(at)),
+  ]
+  return site.write('app.log', [CAPTURE_HEADER, ...rows.map((row) => JSON.stringify(row)), ''].join('\n'))
 }
 
 const TURNS_OF_CONVERSATION = 20

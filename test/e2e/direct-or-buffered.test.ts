@@ -119,7 +119,7 @@ describe.skipIf(!hasStrace)('in a path', () => {
     const [data, log] = [`${cluster.folder}/data`, `${cluster.folder}/log.tsv`]
     writeFileSync(`${data}/logged-1`, Buffer.alloc(size, 1))
     writeFileSync(log, `op\tfile\tbytes\tstart\nget\ts3://bucket/logged-1\t${bytes}\t2026-01-01T00:00:00Z\n`)
-    const { rows, transfers, calls } = await traced(cluster, ['replay', log, '--target', data, '--agents', '1'])
+    const { rows, transfers, calls } = await traced(cluster, ['replay', log, '--target', data, '--existing'])
 
     expect([...new Set(transfers.map(({ isDirect }) => isDirect))]).toEqual([mode === 'direct'])
     expect(modeOfRow(rows, /^ *replay .* x /)).toBe(mode)

@@ -2,7 +2,7 @@
 
 import type { StageType } from '../../../src/plan/kinds/table.ts'
 import { readyFolder, readyName } from '../bucket/objects.ts'
-import { writeLog, writeTrace } from '../inputs.ts'
+import { writeCapture, writeLog, writeTrace } from '../inputs.ts'
 import { ALL_OPERATIONS, LOAD_SECONDS, runJob, stageJob, timedKeys } from '../jobs.ts'
 import { bareLoop, fioJob, oneOfEach, programJob } from '../peers.ts'
 import { atLeastHalf, besideOther, type Job, KIB, MIB, type Row, sizeText } from '../row.ts'
@@ -106,6 +106,25 @@ const REPLAY_ON_FILES = atLeastHalf(
   fioJob(files.smallFiles),
 )
 
+const COPIES = ['--copies', '10', '--agents', '1', '--speed', 'max']
+
+/** Each copy gets 1,000 objects again and again. */
+function copiesOfGets(storage: Storage, count: number, target: (site: Site) => string[]): Row {
+  const command = (site: Site) => {
+    const log = writeLog(site, 'GET', site.scaled(count), (at) => `s3://logged/${readyName(at % 1000)}`)
+    return ['replay', log, '--target', ...target(site), ...COPIES, '--concurrency', String(lanesOn(storage))]
+  }
+  return atLeastHalf(stageJob(`${storage.name}: replay of 10 copies`, command), storage.get)
+}
+
+const CAPTURED = atLeastHalf(
+  stageJob('files: replay of a captured program', (site) => [
+    ...['replay', writeCapture(site, site.scaled(files.MANY)), '--target', site.data],
+    ...COPIES,
+  ]),
+  files.RANDREAD.job,
+)
+
 /** A checkpoint is written and then read. `put` and `get` move 1 MiB with each operation. */
 function checkpoint(storage: Storage, put: Job, get: Job): Row {
   const stage = (site: Site) => ({
@@ -201,7 +220,12 @@ export const KINDS: Readonly<Record<StageType, readonly Row[]>> = {
     kvCache(FILES, 40_000),
     kvCache(BUCKET, 10_000),
   ],
-  replay_copies: [REPLAY_ON_FILES],
+  replay_copies: [
+    REPLAY_ON_FILES,
+    CAPTURED,
+    copiesOfGets(FILES, 50_000, (site) => [`file://${site.data}`]),
+    copiesOfGets(BUCKET, 10_000, (site) => [`${buckets.S3}kept/`, '--endpoint', site.endpoint]),
+  ],
   checkpoint: [
     checkpoint(FILES, bareLoop('put', 1000, MIB), bareLoop('get', 1000, MIB)),
     checkpoint(BUCKET, buckets.PUT_MIB, buckets.GET_MIB),

@@ -101,7 +101,7 @@ describe('the advice on an unknown flag', () => {
 })
 
 it.each([
-  ['replay log.csv --target /mnt/a --hosts a', 'the log needs its full path there'],
+  ['replay log.csv --target /mnt/a --hosts a', 'Cannot read the log log.csv'],
   ['replay DIR/log.csv --from s3://prod/', '--from needs --target'],
   ['check DIR --one-mount --set encryption=sse-s3', 'encryption'],
   ['check s3://bucket --set checksum=wrong', 'checksum'],
