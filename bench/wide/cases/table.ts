@@ -1,7 +1,7 @@
 /** All rows. It follows the tables of kinds and operations, so a new one without a row is an error. */
 
 import { stageTypes } from '../../../src/plan/kinds/table.ts'
-import { OPERATIONS, OPS } from '../../../src/work/operations.ts'
+import { OPERATIONS, WORKLOAD_OPS } from '../../../src/work/operations.ts'
 import type { Row } from '../row.ts'
 import { BUCKET_OPERATIONS } from './buckets.ts'
 import { COMMANDS } from './commands.ts'
@@ -16,10 +16,10 @@ function required(rows: readonly Row[] | undefined, what: string): readonly Row[
 
 export const ROWS: readonly Row[] = [
   ...STARTS,
-  ...OPS.filter((op) => OPERATIONS[op].needs !== 'objects').flatMap((op) =>
+  ...WORKLOAD_OPS.filter((op) => OPERATIONS[op].needs !== 'objects').flatMap((op) =>
     required(FILE_OPERATIONS[op], `${op} on files`),
   ),
-  ...OPS.filter((op) => OPERATIONS[op].needs !== 'files').flatMap((op) =>
+  ...WORKLOAD_OPS.filter((op) => OPERATIONS[op].needs !== 'files').flatMap((op) =>
     required(BUCKET_OPERATIONS[op], `${op} on buckets`),
   ),
   ...stageTypes.flatMap((type) => required(KINDS[type], `${type} stages`)),
