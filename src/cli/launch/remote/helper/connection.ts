@@ -4,7 +4,7 @@ import { jsonIn } from '../../../../shared/json-in.ts'
 import { atMost } from '../../../../shared/system/at-most.ts'
 import { ownVersion } from '../../../../shared/system/version.ts'
 import { HOMES } from '../home.ts'
-import { BROKEN_OFF, type Host, printedBy, type Script, type ScriptEnd, watchScript } from '../host.ts'
+import { BROKEN_OFF, type Host, printedBy, type Script, type ScriptEnd, watchScript, whyFailed } from '../host.ts'
 import { type FileHeader, IDLE_MS, type Reply, type Request, replySchema } from './requests.ts'
 
 /** How long a helper gets to end after its input has. */
@@ -149,7 +149,11 @@ export class HelperConnection {
 
   async #readMore(): Promise<void> {
     const { done, value } = await this.#output.next().catch(() => ({ done: true, value: null }) as const)
-    if (done) throw new NoAnswer((await this.#ended).stderr.trim().split('\n').at(-1) || BROKEN_OFF)
+    if (done) {
+      const end = await this.#ended
+      // Without a failure, standard error only has what a login shell has printed.
+      throw new NoAnswer(end.code === 0 ? BROKEN_OFF : whyFailed(end))
+    }
     this.#unread = this.#unread.length === 0 ? value : Buffer.concat([this.#unread, value])
   }
 }
