@@ -15,7 +15,7 @@ export { parsePlan, readablePlan, toPlanSpec, withAgents, withAnyAgents, withLef
 export { planOfText, readPlanFile, readPlanText } from './read.ts'
 export { requestSettingsOf } from './requests.ts'
 export { NEVER, SEARCH_GAP, type StopRule } from './stages/iterations.ts'
-export { planOfCopies, planOfLog } from './stages/one-stage.ts'
+export { planOfCopies, planOfLog, REPLAY_STAGE } from './stages/one-stage.ts'
 export { skippedTypes } from './stages/skip.ts'
 export { TYPICAL_TURNS } from './stages/turns.ts'
 export { type TimeNeeded, timeNeeded } from './time-needed.ts'

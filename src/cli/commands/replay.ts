@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { ABSENT, type Course, isCaptured, isKvTrace, readCourse, readInOrder } from '../../io/mod.ts'
-import { isNamedLikeTrace, planOfCopies, planOfLog } from '../../plan/mod.ts'
+import { isNamedLikeTrace, planOfCopies, planOfLog, REPLAY_STAGE } from '../../plan/mod.ts'
 import { inputError, usageError } from '../../shared/errors.ts'
 import { formatBytes, formatSeconds, plural } from '../../shared/format.ts'
 import { IoError } from '../../shared/io-errors.ts'
@@ -50,7 +50,7 @@ function fullTarget(command: Command): string | null {
 }
 
 /** Limits belong to the stage that plays the log. */
-const inItsStage = (setting: string): string => setting.replace(/^\s*(?=expect\b)/, 'stages.replay.')
+const inItsStage = (setting: string): string => setting.replace(/^\s*(?=expect\b)/, `stages.${REPLAY_STAGE}.`)
 
 async function lookAtLog(command: Command): Promise<Log> {
   const file = path.resolve(command.log)

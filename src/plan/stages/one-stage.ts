@@ -10,6 +10,9 @@ import { knownVariables } from '../../work/kinds/fio/known-options.ts'
 import { nameFrom, variablesOf } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 
+/** The name of the stage that plays the log. */
+export const REPLAY_STAGE = 'replay'
+
 type Settings = Readonly<Record<string, string | number | null>>
 
 /**
@@ -18,7 +21,7 @@ type Settings = Readonly<Record<string, string | number | null>>
  */
 export function planOfLog(log: string, settings: Settings, cleans = false): string {
   return planOfStage(
-    { name: 'replay', order: 2, type: 'replay', log, ...givenIn(settings) },
+    { name: REPLAY_STAGE, order: 2, type: 'replay', log, ...givenIn(settings) },
     ...(cleans ? [{ order: 3, type: 'cleanup' }] : []),
   )
 }
@@ -34,7 +37,7 @@ export function planOfCopies(
   const amount = counts.length > 1 ? { steps: { copies: counts } } : { copies: counts[0] }
   const stages = [
     { type: 'validation' },
-    { name: 'replay', type: 'replay_copies', log, ...amount, ...givenIn(settings) },
+    { name: REPLAY_STAGE, type: 'replay_copies', log, ...amount, ...givenIn(settings) },
     { type: 'cleanup', remove_folders: true },
   ]
   return stringify({ target: folder, stages }, { lineWidth: 0 })
