@@ -1,6 +1,14 @@
 /**
  * Arms the stages of one plan on this agent. It is created when the plan is proposed, and doesn't touch storage or write files before the
  * plan starts. plan-course.ts follows the decisions, own-parts.ts makes this agent's work from them, and open-plan.ts creates the engine.
+ *
+ * Every agent calls `ready` before it accepts the plan, `logOperations` at the start, and then `note` for each decision and `noteChange` for
+ * each change of members. The way to its first load differs:
+ * - Fresh: the constructor arms stage 1, and `ready` waits for that.
+ * - Returned (it joins a running plan): `ready` arms a stage for practice. `note` collects decisions in `#missed`. At the admission, `enter`
+ *   gives them to the engine. `loadAfterMs` and `arm` wait for that (`#recalled`).
+ * - Resumed: the constructor collects the decisions of earlier attempts in `#missed`. `resumeIn(1)` calls `enter`, checks the storage, and
+ *   fills `#restoreSteps`. That call and later ones run the steps. `arm` waits for the last call (`#resumed`).
  */
 
 import { type Decision, isFinal, type Member, type Output, type PeerId, type ReleaseDecision } from '../barrier/mod.ts'
@@ -59,10 +67,12 @@ export class AgentRuntime {
   #makeUp: { readonly sequence: number; readonly stage: Promise<ArmedStage> } | undefined
   /** The decisions since the start of the run, if this process has to catch up on them: see `enter`. */
   readonly #missed: Beginning[] = []
+  /** True in a returned or resumed agent, until `enter`. */
   #isCatchingUp: boolean
   /** The outcomes of `enter` and of the last `resumeIn`. A stage is only armed after both, and fails if they have. */
   #recalled: Promise<void> = Promise.resolve()
   #resumed: Promise<void> = Promise.resolve()
+  /** The steps that `resumeIn` still has to run. */
   #restoreSteps: RestoreStep[] = []
 
   constructor(options: AgentRuntimeOptions) {
@@ -187,17 +197,19 @@ export class AgentRuntime {
   }
 
   /**
-   * Does the next step of checking and restoring the storage for a resumed plan. Call it when each stage begins, up to the first one with
-   * work. Throws if the plan can't go on, and so does the next `arm`.
-   * As far as the barriers of earlier attempts go, each separates two steps: then all agents check before one deletes, and all have made
-   * room before one writes.
+   * Does the next step of checking and restoring the storage for a resumed plan. Throws if the plan can't go on, and so does the next `arm`.
+   *
+   * The stages before `firstSequence` have no work left, so each runs one step. Their barriers make all agents check before one deletes, and
+   * delete before one writes. If `firstSequence` is 4, stage 1 checks, stage 2 deletes, and stage 3 prepares objects again. With fewer
+   * stages, the last call runs all remaining steps: if `firstSequence` is 1 or 2, stage 1 runs all three.
    */
   resumeIn(sequence: number, signal: AbortSignal): Promise<void> {
     const perform = async (): Promise<void> => {
       if (sequence === 1) this.#restoreSteps = await this.#checkResumed(signal)
       else await this.#restoreSteps.shift()?.(signal)
 
-      if (sequence + 1 < this.firstSequence) return
+      const isLastCall = sequence + 1 >= this.firstSequence
+      if (!isLastCall) return
       for (const step of this.#restoreSteps.splice(0)) await step(signal)
     }
     this.#resumed = perform()

@@ -63,8 +63,9 @@ export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
   }
 
   // Without a measured offset, a start that has passed may only show that the clocks differ.
-  const isCompared = announced.offsetMs !== 0 || stage.mesh.status().clock?.offsetMs === 0
-  return isCompared ? withMiss(stage, announced) : announced
+  // An announced offset of 0 may mean "not measured", so it only counts if the mesh has measured 0 too.
+  const isOffsetMeasured = announced.offsetMs !== 0 || stage.mesh.status().clock?.offsetMs === 0
+  return isOffsetMeasured ? withMiss(stage, announced) : announced
 }
 
 function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Start {
@@ -86,13 +87,16 @@ async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): 
   if (left <= 0) return announced
   await sleep(left, undefined, { signal }).catch(() => {})
   const { clock, leader } = mesh.status()
+  // The offset is measured to the current leader, but `runtime.start.startAt` is by the clock of the leader that started the plan.
   if (clock === null || leader?.peer !== runtime.start.ballot.peer) return announced
 
   // A new measurement has had no time to drift.
   const errorMs = clock.offsetMs === offsetMs ? offsetErrorMs : undefined
+  const announcedByLeaderClock = startAt + offsetMs
+  // Without a measurement, the core has cut the wait short if the leader's clock is ahead. No stage starts before the plan does.
+  const startByLeaderClock = Math.max(announcedByLeaderClock, runtime.start.startAt)
   return {
-    // Without a measurement, the core has cut the wait short if the leader's clock is ahead.
-    startAt: Math.max(startAt + offsetMs, runtime.start.startAt) - clock.offsetMs,
+    startAt: startByLeaderClock - clock.offsetMs,
     offsetMs: clock.offsetMs,
     offsetErrorMs: errorMs ?? clock.roundTripMs / 2,
   }

@@ -2,6 +2,9 @@
  * The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage.
  *
  * This file orders the calls of the agent. Read on in perform-stage.ts, which has the whole life of one stage, and then in arm-stage.ts.
+ *
+ * Arming goes through this chain: the agent calls `arm`, which starts `performStage` and holds it before its start. `performStage` calls
+ * `stage.arm`, and again if the first arming is outdated. That queues `#armKind`, which drops the stage armed before and calls `armStage`.
  */
 
 import { IoError } from '../shared/io-errors.ts'
@@ -48,7 +51,7 @@ class PlanEngine implements Engine {
   /** Only in a resumed plan. */
   #restorer: Restorer | undefined
   /** The kind's part of the stage that was armed last. */
-  #latest: HeldStage | undefined
+  #lastArmed: HeldStage | undefined
   /** Whether the latest stage has ended well. A stage that is running, failed or was stopped hasn't. */
   #hasEndedWell = false
   /** The outcome of `checkAllowed`. If it rejects, every stage fails. */
@@ -73,7 +76,7 @@ class PlanEngine implements Engine {
       work,
       context,
       runtime,
-      arm: (latest) => this.#enqueue(() => this.#arm(work, latest)),
+      arm: (currentContext) => this.#enqueue(() => this.#armKind(work, currentContext)),
       recall: (past) => this.recall([past]),
     }
     const held = await hold((gate) => performStage(stage, gate))
@@ -90,14 +93,14 @@ class PlanEngine implements Engine {
     return { finishArming: held.finishArming, run: (options) => withEditions(options, run) }
   }
 
-  async #arm(work: StageWork, context: StageContext): Promise<Arming> {
+  async #armKind(work: StageWork, context: StageContext): Promise<Arming> {
     try {
-      await this.#latest?.drop()
+      await this.#lastArmed?.drop()
       await this.#allowed
       const armed = await armStage(work, context, this.#runtime, this.#past)
       if (armed.state !== 'ready') return armed
 
-      this.#latest = armed.kind
+      this.#lastArmed = armed.kind
       return { ...armed, warnings: [...(this.#restorer?.notesFor(context) ?? []), ...armed.warnings] }
     } catch (error) {
       return { state: 'refused', error }
@@ -115,7 +118,7 @@ class PlanEngine implements Engine {
     const runtime = this.#runtime
     return this.#enqueue(async () => {
       // A step may have been armed before it was left out.
-      await this.#latest?.drop()
+      await this.#lastArmed?.drop()
       const counted = await withLastCount({ work, context, result }, runtime.options.stages, runtime, signal)
       if (counted !== result && hasFaultyPuts(counted)) await runtime.locks.findUnheld()
       return runtime.locks.wasExposed ? { ...counted, wasExposed: true } : counted
@@ -149,12 +152,12 @@ class PlanEngine implements Engine {
   async close(onRelease?: (left: Promise<readonly LeftFiles[]>) => void): Promise<void> {
     const { states, pool, locks, opLog, devices } = this.#runtime
     this.#closing.abort()
-    await this.#latest?.drop()
+    await this.#lastArmed?.drop()
     for (const state of states.values()) await state.close?.()
     await pool.close()
     // Without lanes, the stage that is being armed fails soon.
     await this.#queue
-    await this.#latest?.drop()
+    await this.#lastArmed?.drop()
 
     devices.releaseBefore(Number.POSITIVE_INFINITY)
     const left = locks.close(this.#hasEndedWell)

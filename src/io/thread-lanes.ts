@@ -27,6 +27,12 @@ const BEAT_MS = 200
 /** How often a thread that waits for its start lets its timers run, ms. */
 const TIMERS_MS = 200
 
+/** Values of `CONTROL.GO`. Any other value cancels the job. */
+const WAIT = 0
+const START = 1
+/** The value of `CONTROL.STOP` until a stop is requested. */
+const NOT_STOPPED = 0
+
 /** What the lanes of one kind of stage do. The rest of each kind is in src/io/kinds. */
 interface LaneKind<Work extends LaneWork = LaneWork> {
   describe(job: Job, work: Work): LoadEntry[]
@@ -95,9 +101,9 @@ async function runLanes(shared: JobOnThread, engine: EngineLine): Promise<void> 
 
   engine.tell('onReady', id)
   if (remote !== null) await renewUntilStart(shared, remote)
-  Atomics.wait(control, CONTROL.GO, 0)
+  Atomics.wait(control, CONTROL.GO, WAIT)
   const [first] = lanes
-  if (Atomics.load(control, CONTROL.GO) !== 1 || first === undefined) return
+  if (Atomics.load(control, CONTROL.GO) !== START || first === undefined) return
 
   timing.toEngineClock = clockOrigin()
   timing.startAt = startOf(job) - timing.toEngineClock
@@ -125,8 +131,9 @@ async function connect(remote: Remote, { work, assignments }: Job): Promise<void
  * no timer. So it blocks for short times, and not at all during a renewal.
  */
 async function renewUntilStart({ job, control }: JobOnThread, remote: Remote): Promise<void> {
-  while (Atomics.wait(control, CONTROL.GO, 0, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out') await sleep(0)
-  while (startOf(job) - now() > 3 * TIMERS_MS && Atomics.load(control, CONTROL.STOP) === 0) await sleep(TIMERS_MS)
+  while (Atomics.wait(control, CONTROL.GO, WAIT, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out') await sleep(0)
+  while (startOf(job) - now() > 3 * TIMERS_MS && Atomics.load(control, CONTROL.STOP) === NOT_STOPPED)
+    await sleep(TIMERS_MS)
 }
 
 /** Returns the start of a job by the engine's clock, ms. */

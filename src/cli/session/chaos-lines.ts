@@ -36,8 +36,8 @@ export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined):
 }
 
 /**
- * Takes the takeover from the kill's event, so that the last screen has the same time as the report. The event begins when the kill was
- * due, and a log a moment later, at the signal. The barrier's time gets that moment too, or it could be shorter than the takeover.
+ * Takes the takeover from the kill's event, so that the last screen has the same time as the report. The event counts from when the kill
+ * was due, and the log from the signal, a moment later. `barrierMs` is moved to the event's origin, or it could be less than the takeover.
  */
 function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
   const event = summary?.events?.find(
@@ -46,8 +46,9 @@ function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
   const { successor, takeoverMs = null } = event ?? {}
   if (!kill.wasLeader || successor === undefined) return kill
 
-  const earlierMs = takeoverMs === null || kill.takeoverMs === null ? 0 : takeoverMs - kill.takeoverMs
-  return { ...kill, successor, takeoverMs, barrierMs: kill.barrierMs === null ? null : kill.barrierMs + earlierMs }
+  // Both times end at the same election, so they differ by the time between their origins.
+  const dueToSignalMs = takeoverMs === null || kill.takeoverMs === null ? 0 : takeoverMs - kill.takeoverMs
+  return { ...kill, successor, takeoverMs, barrierMs: kill.barrierMs === null ? null : kill.barrierMs + dueToSignalMs }
 }
 
 /** The decisions say who died, but not when. */
@@ -67,9 +68,14 @@ function killsIn({ stages, leaders }: RunSummary): Killed[] {
 
 /**
  * Returns what the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat the
- * faults. The checks of the results name those that were missed. `backAfter`: undefined for a command that takes no such flags.
+ * faults. The checks of the results name those that were missed.
+ * `command`: undefined if it takes no fault flags, so that none are suggested. Its `backAfter` is in ms, and null without `--back-after`.
  */
-export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAfter?: number | null): string {
+export function describeChaos(
+  logs: KillLogs,
+  summary: RunSummary | null,
+  command?: { readonly backAfter: number | null },
+): string {
   const { kills, decisions, isOfFolders } = logs
   const planned = summary === null ? [] : plannedFaultsIn(summary)
   const told = [
@@ -89,7 +95,8 @@ export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAf
     ...describeLacking(told.length > 0, unreached, lacksLogs, hasDelays),
     describeComparedLogs(logs, summary?.agents.length ?? 0),
   ]
-  if (summary !== null && told.length > 0 && planned.length > 0 && backAfter !== undefined) {
+  if (summary !== null && told.length > 0 && planned.length > 0 && command !== undefined) {
+    const { backAfter } = command
     const flags = { ...sameFaults(summary), backAfter: backAfter === null ? null : durationText(backAfter) }
     lines.push(
       `To repeat these ${hasDelays ? 'faults' : 'kills'}, use these flags in the same command:`,

@@ -92,10 +92,10 @@ function describeResults(end: Outcome, command: Started): string {
 
   // What came of --kill is part of the answer.
   const chaos = chaosOf(summary, killLogs)
-  const backAfter = 'backAfter' in command ? command.backAfter : undefined
+  const withFaultFlags = 'backAfter' in command ? command : undefined
   const lines = [
     ...describeUnplanned({ summary, ...details }),
-    ...(chaos === null ? [] : [describeChaos(chaos, summary, backAfter)]),
+    ...(chaos === null ? [] : [describeChaos(chaos, summary, withFaultFlags)]),
   ]
   const ofMesh = lines.map((text) => wrapToStream(text, process.stdout)).join('\n')
 

@@ -185,7 +185,9 @@ class Session implements Followed {
   /** An accepted plan runs, although its first decision may still be on its way. A resume first only checks. */
   #hasStarted(): boolean {
     const { plan, isResuming } = this.display.view
-    return plan !== 0 || (this.planNumber !== 0 && isResuming !== true)
+    const isShownAsRunning = plan !== 0
+    const isAcceptedToRun = this.planNumber !== 0 && isResuming !== true
+    return isShownAsRunning || isAcceptedToRun
   }
 
   #tellAwaited(): void {

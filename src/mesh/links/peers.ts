@@ -1,6 +1,11 @@
 /**
  * The other peers of the run. This file joins the parts of this folder and of ../discovery, gives them libp2p's events and a regular look,
- * and sends and receives documents. README.md has the states of a peer.
+ * and sends and receives documents. ../README.md has all states of a peer. This file calls a peer:
+ * - linked, if the stream to it is open. A link is one stream in each direction.
+ * - up, if both sides have said hello on the link.
+ * - present, if it has no link but is known to be there. A message for it opens a link. This only happens in a large run.
+ * - tended, if it has had a connection or a dial. The regular look covers only these peers.
+ * - near, if it is an agent on this host.
  */
 
 import { setMaxListeners } from 'node:events'
@@ -38,16 +43,21 @@ export class Peers {
   readonly dialer: Dialer
   readonly directory: Directory
   readonly neighbours: Neighbours
+  /** Decides which links stay open, and ends the unused ones. */
   readonly kept: KeptLinks
   /** The members and newcomers of this peer's group. */
   fellows: ReadonlySet<string> = new Set()
 
   readonly #shared: Shared
   readonly #introductions: Introductions
+  /** Changes the state of a peer, and tells the parts that depend on it. */
   readonly #presence: Presence
+  /** Makes links: opens the streams, and exchanges the hellos. */
   readonly #linking: Linking
   readonly #paths: Paths
+  /** Replaces a connection on which a peer no longer answers. */
   readonly #renewal: Renewal<PeerRecord>
+  /** Checks silent links, and searches for lost peers. */
   readonly #upkeep: Upkeep
   readonly #inbounds = new Set<Inbound>()
   readonly #closing = new AbortController()
@@ -207,7 +217,7 @@ export class Peers {
     if (record !== undefined) this.#loseIfPresent(record)
   }
 
-  /** A peer that is up is only lost when its link breaks. */
+  /** Marks a present peer as gone, because it has no link that could break. A peer that is up stays so until its link breaks. */
   #loseIfPresent(record: PeerRecord): void {
     if (record.isPresent) this.#presence.gone(record)
   }

@@ -94,7 +94,7 @@ it('a kill is an event and no loss, and a crash is no kill', () => {
 it('without logs, the last screen lists the kills of the results, and claims no agreement', () => {
   const summary = summaryWith({ b: ['random@1'] }, { b: ['random@1'] })
   const chaos = chaosOf(summary, undefined)
-  expect(chaos && describeChaos(chaos, summary, null).split('\n')).toEqual([
+  expect(chaos && describeChaos(chaos, summary, { backAfter: null }).split('\n')).toEqual([
     expect.stringMatching(/^Killed b at the barrier of stage 1 \(x\)\. Agents waited up to \d/),
     expect.stringMatching(/^It is unknown whether .* Not compared: the logs of a, b, c, d, e,/),
     'To repeat these kills, use these flags in the same command:',
@@ -106,5 +106,7 @@ it("without logs, the last screen doesn't deny a kill at a barrier that has no d
   const kills = [{ flag: 'b@x', sequence: 2, outcome: 'not_reached' as const }]
   const summary = { ...summaryWith({ b: ['b@x'] }, {}, { excluded: [] }), kills }
   const chaos = chaosOf(summary, undefined)
-  expect(chaos && describeChaos(chaos, summary, null)).toMatch(/^It is unknown whether --kill b@x happened/)
+  expect(chaos && describeChaos(chaos, summary, { backAfter: null })).toMatch(
+    /^It is unknown whether --kill b@x happened/,
+  )
 })

@@ -41,12 +41,12 @@ it.each([
   ['differ in a process that was killed', [line(0, { members: [] }), WHOLE], 'of a and c DIFFER at barrier 0.'],
 ])('the last screen says so if the logs of an agent %s', async (_, c, text) => {
   const decisions = await compare({ a: [WHOLE], b: [WHOLE], c })
-  expect(describeChaos({ kills: [], decisions }, null, null)).toContain(text)
+  expect(describeChaos({ kills: [], decisions }, null, { backAfter: null })).toContain(text)
 })
 
 it("one agent's log shows no agreement", async () => {
   const decisions = await compare({ 'this command': [WHOLE], a: [WHOLE], b: [] })
-  expect(describeChaos({ kills: [], decisions }, null, null)).toContain(
+  expect(describeChaos({ kills: [], decisions }, null, { backAfter: null })).toContain(
     "It is unknown whether the agents' decision logs agree",
   )
 })

@@ -141,9 +141,11 @@ export function siteOf(line: LoadLine, targets: Targets, agents: number, neighbo
   const own = isInTarget ? (site.places[0]?.own ?? '') : folder
 
   const places = [{ name: null, own, kept: '' }]
-  const hasPaths =
-    !isInTarget && [own, ...site.places.map((place) => place.name && place.own)].some((one) => one?.startsWith('/'))
-  const main = hasPaths ? withFullPaths(site, line, targets) : site
+  // A plan with a target would take a path such as /mnt/b for one below that target. So if the neighbour works elsewhere, and it or one of
+  // several targets has such a path, the plan gets no target and names all places in full. A URI needs no such care.
+  const ofSeveralTargets = site.places.filter(({ name }) => name).map((place) => place.own)
+  const needsFullPaths = !isInTarget && [own, ...ofSeveralTargets].some((one) => one.startsWith('/'))
+  const main = needsFullPaths ? withFullPaths(site, line, targets) : site
   return { ...main, neighbour: { ...main, places, uris: isInTarget ? site.uris : [folder] } }
 }
 
@@ -152,6 +154,14 @@ function withFullPaths(site: Site, line: LoadLine, [first, ...others]: Targets):
   return { ...site, hasFullPaths: true, ...(others.length === 0 && { places: [only] }) }
 }
 
+/**
+ * Returns the site without a neighbour. A place's `own` has one of three forms:
+ * - Several targets: a full path or URI, because the plan has no target.
+ * - One target: empty, because the plan's target is the place where the line works.
+ * - One target with `--data`: the run's subfolder, because the plan's target is the folder that also holds the data set.
+ *
+ * Without `--data`, `kept` ends with "null/". No stage has a data set then, so none uses it.
+ */
 function siteOfTargets(line: LoadLine, targets: Targets, agents: number): Site {
   const [first] = targets
   const { kind, command } = first

@@ -23,6 +23,9 @@ const VERSIONS_KEPT = 3
 /** As `pack` in scripts/executable.js writes it. */
 const TRAILER_BYTES = 96
 
+/** Of the hash that ends the name of a version. `SCRIPT` recognizes the folders of versions by this length. */
+const HASH_CHARS = 12
+
 const run = promisify(execFile)
 const compress = promisify(gzip)
 
@@ -49,7 +52,7 @@ async function findProgram(platform: string): Promise<Program> {
     throw new PacelineError('NO_PROGRAM', what)
   }
   const hash = createHash('sha256').update(await trailerOf(file))
-  return { file, version: `${ownVersion()}-${hash.digest('hex').slice(0, 12)}` }
+  return { file, version: `${ownVersion()}-${hash.digest('hex').slice(0, HASH_CHARS)}` }
 }
 
 /** The end of an executable has a checksum of all its content, so reading the other 130 MB would only delay each start. */
@@ -115,6 +118,12 @@ const NOT_RUN = 4
  * `$1`: folder for all versions, `$2`: this version, `$3`: "gzip" or "plain", `$4`: bytes, `$5`: a name that no other host uses,
  * because hosts may share the folder. The file appears under its name once it has unpacked itself there and its Node has started.
  * That ends at once, because loading the program takes much longer. The versions that were used last stay.
+ *
+ * For that trial, `PACELINE_HOME` makes the launcher unpack into `$1`. `HOME`, `XDG_CACHE_HOME` and `TMPDIR` take away the folders that it
+ * would fall back on. `NODE_OPTIONS` preloads a file that exits.
+ *
+ * If the trial fails, `unpacked` tells whether the launcher got as far as Node. It looks for a folder with start.cjs that isn't older than
+ * the copy: the launcher touches the folder that it uses.
  */
 const SCRIPT = `
 umask 077
@@ -125,14 +134,20 @@ trap 'rm -f "$1/$2/$new" "$1/$2/$new.cjs"' EXIT
 if [ "$3" = gzip ]; then gzip -dc > "$new"; else cat > "$new"; fi
 [ "$(($(wc -c < "$new")))" = "$4" ] && chmod 700 "$new" && echo 'process.exit()' > "$new.cjs" || exit ${NOT_STORED}
 
-unpacked() { for start in "$1"/*/start.cjs; do [ "\${start%/*}" -ot "$new" ] || { [ -e "$start" ] && return; }; done; false; }
+unpacked() {
+  for start in "$1"/*/start.cjs; do
+    [ "\${start%/*}" -ot "$new" ] && continue
+    [ -e "$start" ] && return 0
+  done
+  return 1
+}
 if ! PACELINE_HOME=$(cd .. && pwd -P) HOME= XDG_CACHE_HOME= TMPDIR=/dev/null NODE_OPTIONS="-r ./$new.cjs" "./$new" --version; then
   unpacked "$1" && exit ${NOT_RUN}
   echo 'it cannot be unpacked there' >&2
   exit ${NOT_STORED}
 fi
 mv "$new" paceline || exit ${NOT_STORED}
-cd .. && ls -dt *-????????????/ | tail -n +${VERSIONS_KEPT + 1} | while read -r old; do
+cd .. && ls -dt *-${'?'.repeat(HASH_CHARS)}/ | tail -n +${VERSIONS_KEPT + 1} | while read -r old; do
   [ -f "$old/paceline" ] && rm -rf "./$old"
 done
 exit 0

@@ -101,36 +101,54 @@ async function surveyOfTenant(
   { queries, later, spareBytes, seed }: Survey,
   reader: Reader,
 ): Promise<Map<string, ListedObjects>> {
-  const patterns = queries.flatMap(walksFor).filter(({ single }) => !single)
-  const walks: Pattern[] = []
-  for (const pattern of patterns.toSorted((a, b) => startOf(a).length - startOf(b).length)) {
-    if (!walks.some((walk) => covers(walk, pattern))) walks.push(pattern)
-  }
-
+  const walks = fewestWalksFor(queries)
   const spare = later.filter((query) => walksFor(query).every((one) => walks.some((walk) => covers(walk, one))))
   const collectors = [...queries, ...spare].map((query) => new Collector(query, seed))
   const spareUsed = (): number => collectors.slice(queries.length).reduce((sum, { bytes }) => sum + bytes, 0)
 
   for (const walk of walks) {
-    for (const collector of collectors) collector.begin(walk)
-    const links: string[] = []
-    const pages = pagesIn(walk.folder, reader, {
-      start: walk.prefix,
-      hasSizes: collectors.some(({ query }) => query.wantsSizes),
-      links,
-      enters(dir) {
-        for (const collector of collectors) collector.takeFolder(dir)
-        return collectors.some((collector) => collector.mayMatchIn(dir))
-      },
-    })
-
-    for await (const page of pages) {
-      for (const collector of collectors) collector.take(page, links)
-      links.length = 0
+    await readWalk(walk, collectors, reader, () => {
+      // The query of the latest stage is dropped first.
       while (spareUsed() > spareBytes) collectors.pop()
-    }
+    })
   }
   return new Map(collectors.map((collector) => [collector.query.key, collector.finish(reader.beat)]))
+}
+
+/** Returns the patterns to list. It leaves out those that the listing for another pattern covers. */
+function fewestWalksFor(queries: readonly Query[]): Pattern[] {
+  const patterns = queries.flatMap(walksFor).filter(({ single }) => !single)
+  const walks: Pattern[] = []
+  for (const pattern of patterns.toSorted((a, b) => startOf(a).length - startOf(b).length)) {
+    if (!walks.some((walk) => covers(walk, pattern))) walks.push(pattern)
+  }
+  return walks
+}
+
+/** Lists one pattern, and gives each page to all collectors. `afterPage` may remove some of them from the array. */
+async function readWalk(
+  walk: Pattern,
+  collectors: readonly Collector[],
+  reader: Reader,
+  afterPage: () => void,
+): Promise<void> {
+  for (const collector of collectors) collector.begin(walk)
+  const links: string[] = []
+  const pages = pagesIn(walk.folder, reader, {
+    start: walk.prefix,
+    hasSizes: collectors.some(({ query }) => query.wantsSizes),
+    links,
+    enters(dir) {
+      for (const collector of collectors) collector.takeFolder(dir)
+      return collectors.some((collector) => collector.mayMatchIn(dir))
+    },
+  })
+
+  for await (const page of pages) {
+    for (const collector of collectors) collector.take(page, links)
+    links.length = 0
+    afterPage()
+  }
 }
 
 /** Sharded puts that match `new/a-*` start with their shard, and not with `a-`. */
@@ -139,9 +157,14 @@ function walksFor(query: Query): Pattern[] {
 }
 
 /** Whether a query wants a name that its pattern matches. */
-function filterOf({ only, runTag, agentTag = '', onlyPuts = false }: Query): (path: string, base: number) => boolean {
-  if (only === undefined)
-    return (path) => (runTag !== undefined && path.includes(runTag) ? path.includes(agentTag) : !onlyPuts)
+function filterOf({ only, runTag, agentTag, onlyPuts = false }: Query): (path: string, base: number) => boolean {
+  if (only === undefined) {
+    return (path) => {
+      const isPutOfRun = runTag !== undefined && path.includes(runTag)
+      if (!isPutOfRun) return !onlyPuts
+      return agentTag === undefined || path.includes(agentTag)
+    }
+  }
 
   const collection = collectionOf(only.set)
   const numberOf = numbersByPath(collection, (number) => has(only.numbers, number))

@@ -193,6 +193,7 @@ export class AzureStore extends HttpStore {
     return deleteInBatch(this.endpoint, batch, deletes)
   }
 
+  /** Yields the old versions and unfinished uploads that the plan owns. After the last page, it also deletes the plan's empty folders. */
   protected async *hidden({ start, hasObject, hasFolder }: Owned): AsyncIterable<readonly Version[]> {
     const { prefix } = this.layout
     const folders: string[] = []
@@ -202,22 +203,27 @@ export class AzureStore extends HttpStore {
         const name = blob.key.slice(prefix.length)
         const id = textOf(blob.xml, 'VersionId') ?? undefined
         // A blob that only has uncommitted blocks is listed without a time.
-        const isHidden =
-          id === undefined ? !blob.xml.includes('<Last-Modified>') : !blob.xml.includes('<IsCurrentVersion>true')
+        const isUncommitted = id === undefined && !blob.xml.includes('<Last-Modified>')
+        const isOldVersion = id !== undefined && !blob.xml.includes('<IsCurrentVersion>true')
         if (isFolder(blob)) {
           if (hasFolder?.(`${name}/`) === true) folders.push(blob.key)
-        } else if (isHidden && hasObject(name)) versions.push({ name, id })
+        } else if ((isUncommitted || isOldVersion) && hasObject(name)) versions.push({ name, id })
       }
       yield versions
     }
-    const byDepth = Map.groupBy(folders, (key) => key.split('/').length)
-    for (const [, keys] of [...byDepth].sort(([a], [b]) => b - a)) {
-      while (keys.length > 0) await Promise.all(keys.splice(0, FOLDERS_AT_ONCE).map((key) => this.#removeFolder(key)))
-    }
+    await this.#removeFolders(folders)
 
     // The listing doesn't show the folders in which it starts. Whoever empties one of them last removes it.
     const dir = start.slice(0, start.lastIndexOf('/') + 1)
     if (hasFolder?.(dir) === true) await this.#removeUpwards(prefix + dir, dir.split('/').length - 1)
+  }
+
+  /** Deletes the deepest folders first, because only an empty folder can be deleted. */
+  async #removeFolders(folders: readonly string[]): Promise<void> {
+    const byDepth = Map.groupBy(folders, (key) => key.split('/').length)
+    for (const [, keys] of [...byDepth].sort(([a], [b]) => b - a)) {
+      while (keys.length > 0) await Promise.all(keys.splice(0, FOLDERS_AT_ONCE).map((key) => this.#removeFolder(key)))
+    }
   }
 
   async *#everything(prefix: string): AsyncIterable<readonly Blob[]> {

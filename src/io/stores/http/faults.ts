@@ -1,6 +1,14 @@
 /** Explains failed requests, with stable codes. Pure. */
 
-import { BUCKET_QUOTA, causeCodeOf, classOf, codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
+import {
+  BUCKET_QUOTA,
+  causeCodeOf,
+  classOf,
+  codeOf,
+  type ErrorClass,
+  IoError,
+  messageOf,
+} from '../../../shared/io-errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
 import { certificateError, type Trust } from './certificates.ts'
 import { Busy } from './persistence.ts'
@@ -145,27 +153,48 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   const fault = parseFault(text, answer.headers)
   const { code } = fault
   const what = answer.isPartOfBatch ? code || 'no code' : `${status} ${code}`.trimEnd()
-  const isElsewhere = (status >= 300 && status < 400) || code === 'AuthorizationHeaderMalformed'
-  const hint = isElsewhere ? whereToAsk(answer, fault) : HINTS[code]
-  const advice = hint === undefined ? '' : `: ${hint}`
-  const words = clean(redact(fault.message))
   if (isMissingObject(status, code)) return new MissingObject(what)
+
+  const advice = adviceOn(answer, fault)
   const reply = !answer.isPartOfBatch && { reply: { status, code: code.slice(0, CODE_CHARS_MAX) } }
-  // With this cause, it gets no advice about missing objects.
-  if (status === 404)
-    return new IoError('NOT_FOUND', `${MISSING_BUCKETS.get(code)} (${what})${advice}`, { cause: { code }, ...reply })
+  if (status === 404) {
+    const message = messageFrom(`${MISSING_BUCKETS.get(code)}`, what, advice)
+    // With this cause, it gets no advice about missing objects.
+    return new IoError('NOT_FOUND', message, { cause: { code }, ...reply })
+  }
+
   const kind = kindOf(answer, code)
-  const told = hint === undefined && words !== '' ? `: ${words}` : advice
-  const Class = kind === 'THROTTLED' ? Busy : IoError
-  const error = new Class(kind, `${SENTENCES[kind]} (${what})${told}`, {
-    ...reply,
-    ...(KEPT_CODES.has(code) && { cause: { code } }),
-    ...(kind !== 'THROTTLED' && code.includes('Quota') && { cause: { code: BUCKET_QUOTA } }),
-    ...((status === 408 || status === 504 || code === 'RequestTimeout') && NO_ANSWER),
-    ...(BAD_TOKENS.has(code) && { errorClass: 'denied' }),
-  })
-  if (error instanceof Busy) error.pauseMs = pauseAsked(answer)
-  return error
+  const message = messageFrom(SENTENCES[kind], what, advice ?? clean(redact(fault.message)))
+  const cause = causeFor(kind, code)
+  const errorClass = errorClassFor(status, code)
+  const options = { ...reply, ...(cause && { cause }), ...(errorClass && { errorClass }) }
+  if (kind !== 'THROTTLED') return new IoError(kind, message, options)
+
+  const busy = new Busy(kind, message, options)
+  busy.pauseMs = pauseAsked(answer)
+  return busy
+}
+
+/** `what`: the status and the server's code. `detail`: our advice, or the server's own words. */
+function messageFrom(sentence: string, what: string, detail = ''): string {
+  return detail === '' ? `${sentence} (${what})` : `${sentence} (${what}): ${detail}`
+}
+
+function adviceOn(answer: FailedAnswer, fault: Fault): string | undefined {
+  const isElsewhere = (answer.status >= 300 && answer.status < 400) || fault.code === 'AuthorizationHeaderMalformed'
+  return isElsewhere ? whereToAsk(answer, fault) : HINTS[fault.code]
+}
+
+function causeFor(kind: keyof typeof SENTENCES, code: string): { code: string } | undefined {
+  if (kind !== 'THROTTLED' && code.includes('Quota')) return { code: BUCKET_QUOTA }
+  return KEPT_CODES.has(code) ? { code } : undefined
+}
+
+/** Undefined if the class follows from the error's code or cause. */
+function errorClassFor(status: number, code: string): ErrorClass | undefined {
+  if (BAD_TOKENS.has(code)) return 'denied'
+  const isTimeout = status === 408 || status === 504 || code === 'RequestTimeout'
+  return isTimeout ? NO_ANSWER.errorClass : undefined
 }
 
 /** Returns the wait that the header `Retry-After` asks for with seconds or a date, in ms; 0 without it. */
