@@ -111,6 +111,21 @@ describe.skipIf(!hasStrace)('a captured program', () => {
     expect(program.stderr).toMatch(/apt install strace.*NO_STRACE/s)
   })
 
+  it("keeps an earlier log if the program can't be run", async () => {
+    await using cluster = await prepared()
+    await capture(cluster, ['touch', 'app/new']).ended
+    const earlier = readFileSync(path.join(cluster.folder, 'app.log'), 'utf8')
+
+    for (const program of ['no-such-program', 'app/db']) {
+      expect((await capture(cluster, [program]).ended).code).toBe(2)
+      expect(readFileSync(path.join(cluster.folder, 'app.log'), 'utf8')).toBe(earlier)
+    }
+    await capture(cluster, ['touch', 'app/other']).ended
+    expect(
+      [earlier, readFileSync(path.join(cluster.folder, 'app.log'), 'utf8')].map((log) => log.includes('"new"')),
+    ).toEqual([true, false])
+  })
+
   it("doesn't replace a file that isn't a captured log", async () => {
     await using cluster = await prepared()
     writeFileSync(path.join(cluster.folder, 'app.log'), 'the log of the application\n')

@@ -100,7 +100,11 @@ async function replayInPlace(command: Command, { file, kind, isHere }: Log): Pro
   return await launch(withLogAllowed(asRun, file, isHere), { text, inputs: isHere ? [file] : [], isResumable: true })
 }
 
-async function replayInOwnFolder(given: Command, { file, isHere }: Log, target: string): Promise<number> {
+async function replayInOwnFolder(
+  given: Command,
+  { file, isHere, kind: logKind }: Log,
+  target: string,
+): Promise<number> {
   const { speed, from, concurrency, putSize, copies } = given
   const { log: _, ...flags } = given
   const settings = { speed, from, put_size: putSize, concurrency }
@@ -128,7 +132,9 @@ async function replayInOwnFolder(given: Command, { file, isHere }: Log, target: 
     if (existsSync(place)) await writableDisk('replay on', place, 'Name the folder that it is in', given.set)
   }
 
-  const scheme = isRemote(place) || target.startsWith('/') ? '' : `${schemeOf(target)}://`
+  // A plain path would mean direct I/O, but a captured log decides that for each file.
+  const uri = logKind === 'captured' ? `file://${place}` : target
+  const scheme = isRemote(place) || uri.startsWith('/') ? '' : `${schemeOf(uri)}://`
   const folder = `${scheme}${ownFolderIn(place, command.runId)}/`
   const made = {
     text: planOfCopies(file, folder, copies, settings),

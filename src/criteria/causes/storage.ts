@@ -135,7 +135,7 @@ export const STORAGE_CAUSES = {
     adviceFor: {
       line: 'To measure the storage, use direct:// instead of file://',
       job: 'To measure the storage, set direct=1',
-      log: 'A captured log uses the cache as its program did. With another log, use direct:// instead of file:// in the target',
+      log: 'A captured log uses the cache as its program did. With another log, use a target with direct://',
     },
   },
   CACHE_REFILLED: {

@@ -200,7 +200,7 @@ export const IO_CAUSES = {
     when: 'A replay skipped over a tenth of its log ({count} of {all} rows), not counting operations that had failed. One of them is {example}',
     text: 'The replay left out {count:} of {all:row} of its log, such as {example}',
     advice:
-      'Name each operation GET, PUT, HEAD, LIST or DELETE, with its object, or remove such rows from the log. A capture must include all programs that change its folder',
+      'Name each operation GET, PUT, HEAD, LIST or DELETE, with its object, or remove such rows from the log. If it was captured, include all programs that change its folder',
   },
   // Only in folders of format 12 or older.
   LOG_WITHOUT_SIZES: {

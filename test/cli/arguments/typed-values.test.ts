@@ -10,10 +10,24 @@ type Kind = 'size' | 'count' | 'time' | 'rate' | 'share' | 'factor'
 
 /** With `,...`, the flag takes a list. */
 const FLAGS: Readonly<Record<Kind, readonly string[]>> = {
-  size: ['--size SIZE', '--size SIZE,...', '--block-size SIZE', '--block-size SIZE,...', '--volume-size SIZE', '--put-size SIZE'],
+  size: [
+    '--size SIZE',
+    '--size SIZE,...',
+    '--block-size SIZE',
+    '--block-size SIZE,...',
+    '--volume-size SIZE',
+    '--put-size SIZE',
+  ],
   count: [
     ...['--agents N', '--agents N,...', '--nodes N', '--port PORT', '--count N', '--repeat N', '--size N'],
-    ...['--concurrency N', '--concurrency N,...', '--jobs N,...', '--depth N,...', '--cache-blocks N', '--copies N,...'],
+    ...[
+      '--concurrency N',
+      '--concurrency N,...',
+      '--jobs N,...',
+      '--depth N,...',
+      '--cache-blocks N',
+      '--copies N,...',
+    ],
   ],
   time: [
     ...['--duration TIME', '--warmup TIME', '--time TIME', '--back-after TIME', '--until-all-back TIME'],
@@ -111,7 +125,8 @@ const notesOf = (line: string): string[] => notesOnValues(line.split(' '), {})
 it('no flag silently guesses what a point or a comma means', () => {
   const texts = ['2,500', '8.000', '1,500ms', '8.000s', '1,5m', '8.000m', '1,500k', '2.000%', '1,500MB/s']
   for (const { command, flag, type } of all) {
-    const required = { '--copies': ['--target', '/x'] }[flag] ?? (command === 'meet' && flag !== '--size' ? ['--size', '2'] : [])
+    const required =
+      { '--copies': ['--target', '/x'] }[flag] ?? (command === 'meet' && flag !== '--size' ? ['--size', '2'] : [])
     const operands = ['node', 'status', 'abort'].includes(command) ? [] : ['x']
     const needed = ['node', 'submit', 'status', 'abort'].includes(command) ? ['--run-id', 'x'] : required
 

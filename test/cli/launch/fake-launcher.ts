@@ -106,7 +106,7 @@ export class FakeHost extends Host {
     this.#fault = fault
   }
 
-  /** A process for each helper would make the suites slow. helper.test.ts starts real ones. */
+  /** A process for each helper would make the suites slow. helper.mocks.gate.test.ts starts real ones. */
   override start(script: string, args?: readonly string[]): Script {
     if (script !== START_HELPER) return super.start(script, args)
     void this.idle?.end()

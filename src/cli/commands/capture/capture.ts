@@ -1,6 +1,6 @@
 /** `paceline capture`: runs a program, and writes its operations on the files of one folder into a log. */
 
-import { closeSync, openSync, statSync, writeFileSync } from 'node:fs'
+import { closeSync, ftruncateSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { isCaptured } from '../../../io/mod.ts'
 import { inputError, usageError } from '../../../shared/errors.ts'
@@ -15,7 +15,7 @@ import { CapturedFolder } from './folder.ts'
 import { Recorder } from './recorder.ts'
 import { measureDelay, trace } from './strace.ts'
 
-/** Even if this process is killed, the log only lacks the rows of this time, ms. */
+/** Rows are written this often, so that a killed capture leaves a log, ms. */
 const FLUSH_MS = 100
 const PASSED_SIGNALS = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
 /** A terminal sends these to the program itself. */
@@ -32,8 +32,14 @@ export async function captureProgram({ in: inFolder, out, program }: Options<'ca
   using log = new LogFile(out)
   const recorder = new Recorder(folder, delay, (row) => log.add(row))
   using _signals = passSignals(recorder)
-  const { exit } = await trace(program, (call) => recorder.add(call))
+  const { exit } = await trace(program, (call) => {
+    // If strace can't execute the program, it only shows the end of its process.
+    if (call.name !== 'exit') log.begin()
+    recorder.add(call)
+  })
+  if (!log.hasBegun && exit !== 0) throw usageError(`cannot run the program ${shellWord(program[0] ?? '')}`)
 
+  log.begin()
   log.flush()
   for (const line of closingLines(recorder, log, inFolder)) say(line)
   return log.failure === null ? exit : exit || 1
@@ -75,6 +81,7 @@ function passSignals(recorder: Recorder): Disposable {
 /** Writes whole lines, so that the log can be played whenever it ends. */
 class LogFile implements Disposable {
   readonly path: string
+  hasBegun = false
   /** The rows that were left out, because a replay takes no more. */
   beyondLimit = 0
   /** Why the rest of the log couldn't be written. The program goes on. */
@@ -82,15 +89,24 @@ class LogFile implements Disposable {
   readonly #descriptor: number
   readonly #timer = setInterval(() => this.flush(), FLUSH_MS).unref()
   #rows = 0
-  #text = `${CAPTURE_HEADER}\n`
+  #text = ''
 
   constructor(path: string) {
     this.path = path
     try {
-      this.#descriptor = openSync(path, 'w')
+      this.#descriptor = openSync(path, 'a')
     } catch (error) {
       throw usageError(`--out: cannot write ${path}: ${describeReason(error)}`)
     }
+  }
+
+  /** Replaces an earlier log. Call it once the program runs. */
+  begin(): void {
+    if (this.hasBegun) return
+    this.hasBegun = true
+    // A pipe can't be truncated.
+    orElse(() => ftruncateSync(this.#descriptor), undefined)
+    this.#text = `${CAPTURE_HEADER}\n`
     this.flush()
   }
 
@@ -119,7 +135,8 @@ function closingLines({ count, unseen }: Recorder, log: LogFile, folder: string)
     (what) => `warning: the program used ${what}. strace can't see that I/O, so the log lacks it`,
   )
   if (log.failure !== null) return [...lines, `paceline: cannot write all of ${log.path}: ${log.failure} [BAD_LOG]`]
-  if (count === 0) return [...lines, `warning: the program used no file in ${folder}, so ${log.path} has no operations`]
+  if (count === 0)
+    return [...lines, `warning: the program used no file in the folder ${folder}, so ${log.path} has no operations`]
 
   if (log.beyondLimit > 0) {
     const most = formatCount(REPLAYED_OPS_MAX)

@@ -60,7 +60,7 @@ export class Recorder {
     this.#current = current
     if (call.name === 'exit') this.#exit(pid)
     else if (Object.hasOwn(SYSCALLS, call.name)) this.#record(call, SYSCALLS[call.name] as Syscall)
-    thread.end(startUs + tookUs, current.tookUs)
+    thread.end(startUs + tookUs, current.tookUs, this.#delay)
 
     if (SYSCALLS[call.name]?.is !== 'fork') return
     const early = this.#early.get(call.result) ?? []

@@ -2,11 +2,9 @@
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createReadStream } from 'node:fs'
-import { mkdtempDisposable, open } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { constants, tmpdir } from 'node:os'
 import path from 'node:path'
-import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { inputError } from '../../../shared/errors.ts'
@@ -14,7 +12,8 @@ import { codeOf } from '../../../shared/io-errors.ts'
 import { medianOf } from '../../../shared/numbers.ts'
 import { SYSCALLS } from './syscalls.ts'
 import type { Delay } from './threads.ts'
-import { OUTPUT_OPTIONS, type TracedCall, TraceLines } from './trace-lines.ts'
+import { OUTPUT_OPTIONS, type TracedCall } from './trace-lines.ts'
+import { TracePipe } from './trace-pipe.ts'
 
 /** Other calls don't stop the program. A question mark lets strace pass over a call that this kind of CPU lacks. */
 const FILTER = ['--seccomp-bpf', '-e', `trace=${Object.keys(SYSCALLS).map((name) => `?${name}`)}`]
@@ -55,21 +54,10 @@ export async function trace(
   const pipe = path.join(folder.path, 'trace')
   await promisify(execFile)('mkfifo', [pipe])
 
-  // While this end is open, the reader waits for strace, also if that never starts.
-  await using held = await open(pipe, 'r+')
-  const input = createReadStream(pipe, { highWaterMark: 2 ** 20 })
-  await once(input, 'open')
-  const lines = new TraceLines()
-  const reader = createInterface({ input }).on('line', (line) => {
-    const call = lines.read(line)
-    if (call !== null) onCall(call)
-  })
-  const hasReadAll = once(reader, 'close')
+  using _reading = new TracePipe(pipe, onCall)
 
   const stdio = isQuiet ? (['ignore', 'ignore', 'pipe'] as const) : (['inherit', 'inherit', 'inherit'] as const)
   const child = spawn('strace', [...OUTPUT_OPTIONS, ...FILTER, '-o', pipe, '--', ...program], { stdio: [...stdio] })
   const [[code, signal], complaints] = await Promise.all([once(child, 'exit'), child.stderr ? text(child.stderr) : ''])
-  await held.close()
-  await hasReadAll
   return { exit: code ?? SIGNAL_EXIT + constants.signals[signal as NodeJS.Signals], complaints }
 }

@@ -2,13 +2,16 @@
 
 /** A thread that has waited for more children than this only follows the last ones. */
 const FOLLOWED_MAX = 8
-/** The delay of strace varies. If it was shorter than usual, up to this much is taken from the next pause, µs. */
-const CREDIT_US_MAX = 500
 
 /** What strace adds to each call that it shows: to the time before it, and to its own. */
 export interface Delay {
   readonly beforeUs: number
   readonly withinUs: number
+}
+
+/** Returns what is left of a time without the delay of strace. That varies by about its own size, so less than that counts as nothing. */
+function beyond(delayUs: number, us: number): number {
+  return us < 2 * delayUs ? 0 : us - delayUs
 }
 
 /** A file that an open has given the program. Several descriptors of several processes may stand for it. */
@@ -70,22 +73,21 @@ export class Thread {
 
   /** Adds the time until a call to the pause. */
   begin(startUs: number, { beforeUs }: Delay): void {
-    if (this.#seenUs !== null)
-      this.#pauseUs = Math.max(-CREDIT_US_MAX, this.#pauseUs + startUs - this.#seenUs - beforeUs)
+    if (this.#seenUs !== null) this.#pauseUs += beyond(beforeUs, startUs - this.#seenUs)
     this.#seenUs = startUs
   }
 
-  /** Ends a call. `idleUs`: its time, if no row has that. */
-  end(endUs: number, idleUs: number): void {
-    this.#pauseUs += idleUs
+  /** Ends a call. `idleUs`: its time without the delay, if no row has that. */
+  end(endUs: number, idleUs: number, { withinUs }: Delay): void {
+    this.#pauseUs += beyond(withinUs, idleUs + withinUs)
     this.#seenUs = endUs
   }
 
   /** Returns what a new row says about the time before it, and begins the next pause. */
   takePause(row: number): { pause: number; after?: number[] } {
-    const pause = Math.max(0, Math.round(this.#pauseUs))
+    const pause = Math.round(this.#pauseUs)
     const after = this.#follows.filter((one) => one !== this.#lastRow)
-    this.#pauseUs -= pause
+    this.#pauseUs = 0
     this.#follows = []
     this.#lastRow = row
     return after.length === 0 ? { pause } : { pause, after }

@@ -37,8 +37,10 @@ export function loadPathOf(work: ExecuteWork, objects: Objects): LoadPath {
   }
 }
 
-function syncOf({ syncs }: WorkloadOp, { syncsScripted }: ExecuteWork): WriteMode['sync'] {
+function syncOf({ syncs }: WorkloadOp, { syncsScripted, ops }: ExecuteWork): WriteMode['sync'] {
   if (syncs === true || syncsScripted === true) return 'each'
+  // A log may have syncs of its own.
+  if (ops.some(({ op }) => op === 'sync')) return 'later'
   return syncs === 'end' ? 'later' : 'never'
 }
 

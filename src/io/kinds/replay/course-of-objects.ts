@@ -13,6 +13,7 @@ import { ABSENT, type Course, safePath } from './course.ts'
 /** Reads the log, which this host has in `file`. Throws IoError BAD_LOG. */
 export async function courseOfObjects(spec: LogOfCopies, file: string): Promise<Course> {
   const { rows, order } = await readInOrder(file, spec.putBytes)
+  nameMarkers(rows)
   const isOnFiles = kindOf(spec.base) === 'files'
   const { names } = await placesIn(spec.base, [...rows.uris.keys()], spec.from, spec.log)
   const safe = names.map(({ path }) => safePath(path))
@@ -43,6 +44,15 @@ export async function courseOfObjects(spec: LogOfCopies, file: string): Promise<
     peak,
     recordedMs: spec.speed === null ? null : starts.at(-1) || null,
     openFiles: 0,
+  }
+}
+
+/** Gives an object such as `photos/`, which marks a folder, a name inside that folder. The name with the slash is left to listings. */
+function nameMarkers({ uris, names, ops, count }: ReplayRows): void {
+  const folders = new Map(uris.entries().flatMap(([uri, name]) => (uri.endsWith('/') ? [[name, uri] as const] : [])))
+  for (let at = 0; at < count && folders.size > 0; at++) {
+    const folder = folders.get(names[at] ?? 0)
+    if (folder !== undefined && OPS[ops[at] ?? 0] !== 'list') names[at] = uris.getOrInsert(`${folder}%`, uris.size)
   }
 }
 

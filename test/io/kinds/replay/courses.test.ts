@@ -69,6 +69,15 @@ describe("a server's log", () => {
     expect(course.recordedMs).toBe(5000)
   })
 
+  it('plays the marker of a folder as an object in it', async () => {
+    const line = (operation: string, key: string): string =>
+      `79a5 b [10/Jan/2027:12:00:00 +0000] - - - ${operation} ${key} "GET /b?prefix=a/d/ HTTP/1.1" 200 - 0 0`
+    const log = fileWith([line('REST.PUT.OBJECT', 'a/d/'), line('REST.GET.BUCKET', '-'), line('REST.PUT.OBJECT', 'c')])
+    const course = await courseOfObjects({ log, speed: 1, from: null, base: 'file:///top/' }, log)
+
+    expect([sizesIn(course, course.after), course.folders]).toEqual([{ 'a/d/%': 0, c: 0 }, ['a/d/']])
+  })
+
   it('keeps an object apart from a folder of its name on files', async () => {
     const course = await courseOf('file:///top/', 'PUT,s3://b/a,1', 'PUT,s3://b/a/b,2', 'PUT,s3://b/c,3')
     expect(sizesIn(course, course.after)).toEqual({ 'a%': 1, 'a/b': 2, c: 3 })

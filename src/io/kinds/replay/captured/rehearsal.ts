@@ -31,13 +31,16 @@ interface OpenFile {
 }
 
 const MAKES = { mkdir: 'folder', symlink: 'link' } as const
-const FOR_FILES: readonly CallName[] = ['read', 'write', 'allocate', 'truncate']
-/** The other calls by name work on any kind of entry. */
+/** The other calls work on any kind of entry. A delete or a link by name also works on a symbolic link. */
 const NEEDS: Partial<Record<CallName, Entry['kind']>> = {
-  rmdir: 'folder',
-  delete: 'file',
+  read: 'file',
+  write: 'file',
+  allocate: 'file',
   truncate: 'file',
+  delete: 'file',
   link: 'file',
+  list: 'folder',
+  rmdir: 'folder',
 }
 
 /** Follows one log from its first call on. */
@@ -87,7 +90,7 @@ export class Rehearsal {
     if (open === undefined) return null
     const { entry, place } = open
     const same = { file: entry.path, place, contents: entry }
-    if (FOR_FILES.includes(op) && entry.kind !== 'file') return null
+    if (entry.kind !== (NEEDS[op] ?? entry.kind)) return null
 
     switch (op) {
       case 'close':
@@ -107,10 +110,8 @@ export class Rehearsal {
       case 'truncate':
         this.tree.resize(entry, bytes)
         return { ...same, size: 'set' }
-      case 'list':
-        return entry.kind === 'folder' ? same : null
       default:
-        return ['sync', 'lock', 'stat', 'chmod', 'chown', 'touch'].includes(op) ? same : null
+        return ['list', 'sync', 'chmod', 'lock', 'stat', 'chown', 'touch'].includes(op) ? same : null
     }
   }
 
