@@ -33,13 +33,11 @@ export async function captureProgram({ in: inFolder, out, program }: Options<'ca
   const recorder = new Recorder(folder, delay, (row) => log.add(row))
   using _signals = passSignals(recorder)
   const { exit } = await trace(program, (call) => {
-    // If strace can't execute the program, it only shows the end of its process.
-    if (call.name !== 'exit') log.begin()
+    if (call.name === 'execve' && call.result === 0) log.begin()
     recorder.add(call)
   })
-  if (!log.hasBegun && exit !== 0) throw usageError(`cannot run the program ${shellWord(program[0] ?? '')}`)
+  if (!log.hasBegun) throw usageError(`cannot run the program ${shellWord(program[0] ?? '')}`)
 
-  log.begin()
   log.flush()
   for (const line of closingLines(recorder, log, inFolder)) say(line)
   return log.failure === null ? exit : exit || 1

@@ -16,7 +16,7 @@ import { OUTPUT_OPTIONS, type TracedCall } from './trace-lines.ts'
 import { TracePipe } from './trace-pipe.ts'
 
 /** Other calls don't stop the program. A question mark lets strace pass over a call that this kind of CPU lacks. */
-const FILTER = ['--seccomp-bpf', '-e', `trace=${Object.keys(SYSCALLS).map((name) => `?${name}`)}`]
+const FILTER = ['--seccomp-bpf', '-e', `trace=execve,${Object.keys(SYSCALLS).map((name) => `?${name}`)}`]
 /** A program whose calls take no time, and that needs none between them. */
 const PROBE = ['dd', 'if=/dev/zero', 'of=/dev/null', 'bs=1', 'count=500']
 /** A shell gives a program that a signal has ended this exit code, plus the signal's number. */
