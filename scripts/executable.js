@@ -31,7 +31,13 @@ const NODE_VERSION = manifest.config.localNode
 /** Files of packages that the program reads at run time. */
 const PACKAGE_FILES = ['uplot/package.json', 'uplot/LICENSE', 'uplot/dist']
 /** The live page and that of a comparison are assembled from these at run time. */
-const PAGE_SOURCES = ['report/page', 'shared', 'work/results/fine-histogram.ts', 'work/results/work-sum.ts']
+const PAGE_SOURCES = [
+  'report/page',
+  'report/types.ts',
+  'shared',
+  'work/results/fine-histogram.ts',
+  'work/results/work-sum.ts',
+]
 
 /** What the launcher starts, and the scripts that it needs. */
 const START = 'scripts/launcher/start.cjs'
