@@ -14,7 +14,7 @@ import type { Load } from './load.ts'
 import type { CommonStage, Figures } from './stage-schema.ts'
 import type { Table } from './table.ts'
 
-export { atLeast, type Bounds, exactly } from './bounds.ts'
+export { atLeast, type Bounds, describeBounds, exactly } from './bounds.ts'
 export { type Cause, causeMakerOf, failure, rowsAbout, sentenceFrom } from './causes/cause.ts'
 export type { Check } from './check-schema.ts'
 export { describePauses, pauseBounds } from './pause-bounds.ts'
@@ -113,6 +113,8 @@ export interface Findings<Own = object> {
   }
   /** Its operations all end at about the same moment, so its samples don't show how much its rate varies. */
   endsAtOnce?(stage: Own): boolean
+  /** It had a schedule, and took clearly longer than that. */
+  fellBehind?(stage: Own): boolean
   /** Its rate follows a log or its consumers, so a change of the rate says nothing about the storage. */
   setsOwnPace?(stage: Own, type: string): boolean
 }

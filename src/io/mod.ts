@@ -13,7 +13,7 @@ export { beforeLoad, withAmendedEditions, withEditions } from './engine/running/
 export { cancelledBeforeStart, hold } from './engine/running/gate.ts'
 export { onStageClock } from './engine/running/late-start.ts'
 export { type DescribedAgent, haveStorageOf } from './engine/same-storage/descriptions.ts'
-export { readInOrder } from './engine/scripts/schedule.ts'
+export { readReplayLog } from './engine/scripts/schedule.ts'
 export { checkMounted } from './engine/targets/missing-mounts.ts'
 export { reclaimSpaceIn } from './engine/tasks/reclaim.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'

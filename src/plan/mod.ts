@@ -6,7 +6,7 @@ export { announcePlan, describedOutline, describePlan, renderPlanDescription, te
 export { formerObjectsOf } from './former-sizes.ts'
 export { planInFolder } from './in-folder.ts'
 export { planSchema } from './keys/schema.ts'
-export { isNamedLikeTrace } from './kinds/mod.ts'
+export { isNamedLikeTrace, logSentence } from './kinds/mod.ts'
 export { PlanError } from './language/errors.ts'
 export { expandRanges, wordsOfList } from './language/ranges.ts'
 export { rateMax } from './language/schema-values.ts'

@@ -1,9 +1,10 @@
 /** `paceline capture` with the real strace, and the replay of its log, seen by a second strace. */
 
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { CAPTURE_HEADER } from '../../src/work/kinds/replay/captured-rows.ts'
 import { Cluster, hasDeno, type PeerOptions } from './cluster.ts'
 
 const hasStrace = spawnSync('strace', ['true']).status === 0
@@ -88,6 +89,38 @@ describe.skipIf(!hasStrace)('a captured program', () => {
       expect(readdirSync(path.join(cluster.folder, 'data'))).toEqual([])
     },
   )
+
+  it("has a private log, without the delay of strace, and with the program's own pause", async () => {
+    await using cluster = await prepared()
+    const script = 'dd if=/dev/zero of=app/new bs=1 count=5000; sleep 0.2; echo >> app/new'
+    const program = capture(cluster, ['sh', '-c', script], { env: { LC_ALL: 'C' } })
+    expect((await program.ended).code, program.stderr).toBe(0)
+
+    const log = path.join(cluster.folder, 'app.log')
+    const rows = readFileSync(log, 'utf8')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+    const writes = rows.filter(({ op }) => op === 'write').slice(0, -1)
+    const tracedUs = 1e6 * Number(/copied, ([\d.]+) s/.exec(program.stderr)?.[1])
+
+    expect(writes).toHaveLength(5000)
+    expect(writes.reduce((sum, { pause, took }) => sum + pause + took, 0)).toBeLessThan(tracedUs / 4)
+    expect(rows.findLast(({ op }) => op === 'open').pause).toBeGreaterThan(150_000)
+    expect(statSync(log).mode & 0o077).toBe(0)
+  })
+
+  it('leaves a limit unchecked if the recorded time is too inexact to tell', async () => {
+    await using cluster = await prepared()
+    const row = { op: 'mkdir', file: 'd', thread: 0, pause: 0, took: 0, doubt: 600e6 }
+    writeFileSync(path.join(cluster.folder, 'app.log'), `${CAPTURE_HEADER}\n${JSON.stringify(row)}\n`)
+    const replay = cluster.command('replay app.log --target data --copies 1,2 --set expect.copies_above=1'.split(' '))
+    await replay.ended
+
+    expect(replay.stdout).toMatch(
+      /With 1 copy, the recorded time is too inexact to tell.*1 limit is unchecked, none is broken/s,
+    )
+  })
 
   it('leaves a log that can be played, if the capture is interrupted', async () => {
     await using cluster = await prepared()

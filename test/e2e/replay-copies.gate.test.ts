@@ -102,6 +102,29 @@ it('a sweep names the most copies that a storage of known capacity keeps up with
 
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
   expect(program.stdout).toContain('The storage keeps up with 4 copies')
+  expect(program.stdout).toContain('Limit: the storage')
   const steps = (await summaryOf(cluster)).stages.flatMap(({ replayed }) => replayed?.keepsUp ?? [])
   expect(steps).toEqual([true, true, false])
+})
+
+it.each([
+  ['--target data --copies 1,4 --set expect.copies_above=4', 'must be below 4, the most copies that are tried'],
+  ['', "doesn't say where /site/old-0 is"],
+])('the flags "%s" are refused before the start', async (flags, why) => {
+  await using cluster = await Cluster.create()
+  writeFileSync(path.join(cluster.folder, 'access.log'), LOG)
+  const program = cluster.command(`replay access.log --put-size 1KiB ${flags}`.trim().split(' '))
+
+  expect([(await program.ended).code, program.stderr]).toEqual([2, expect.stringContaining(why)])
+  expect(readdirSync(cluster.folder)).not.toContain('results')
+})
+
+it('a read of a few bytes of a file still gets direct I/O', async () => {
+  await using cluster = await Cluster.create()
+  const gets = [100_000, 1000, 1000, 99_999].map((bytes) => lineOf(0, 'GET /site/video', bytes))
+  writeFileSync(path.join(cluster.folder, 'access.log'), gets.join(''))
+  const program = cluster.command('replay access.log --target data --speed max'.split(' '))
+
+  expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
+  expect(program.stdout).not.toContain('a multiple of')
 })

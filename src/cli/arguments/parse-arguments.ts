@@ -215,6 +215,8 @@ function unknownFlag(
   }: { readonly rawName: string; readonly index: number; readonly value?: string | undefined },
 ): PacelineError {
   const fault = `paceline ${spec.name} has no flag ${raw}`
+  if (spec.name === 'capture') return usageError(`${fault}: write -- before the program and its flags`)
+
   const help = `"paceline ${spec.name} --help" lists its flags`
   const advice = (spec.name === 'load' ? adviceOnOtherFlag(raw) : undefined) ?? adviceOnOwnFlag(spec, raw)
   if (advice !== undefined) return usageError(`${fault}: ${advice}`)

@@ -2,13 +2,15 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { ABSENT, type Course, isCaptured, isKvTrace, readCourse, readInOrder } from '../../io/mod.ts'
-import { isNamedLikeTrace, planOfCopies, planOfLog, REPLAY_STAGE } from '../../plan/mod.ts'
+import { describeBounds } from '../../criteria/mod.ts'
+import { ABSENT, type Course, isCaptured, isKvTrace, readCourse, readReplayLog } from '../../io/mod.ts'
+import { isNamedLikeTrace, logSentence, planOfCopies, planOfLog, REPLAY_STAGE } from '../../plan/mod.ts'
 import { inputError, usageError } from '../../shared/errors.ts'
 import { formatBytes, formatSeconds, plural } from '../../shared/format.ts'
 import { IoError } from '../../shared/io-errors.ts'
 import { kindOf, schemeOf } from '../../shared/schemes.ts'
 import { isRemote } from '../../shared/uri.ts'
+import type { LogOfCopies } from '../../work/kinds/replay/data.ts'
 import { type Options, run } from '../arguments/command-table.ts'
 import { hasLauncher, runsHere } from '../arguments/where.ts'
 import { launch } from '../launch/launch.ts'
@@ -84,7 +86,9 @@ function checkFlags({ log, target, existing, copies, from, concurrency }: Comman
 /** Plays a log on the objects that are there, or a trace on blocks of its own. */
 async function replayInPlace(command: Command, { file, kind, isHere }: Log): Promise<number> {
   const { speed, target, from, concurrency, cacheBlocks, blockSize, putSize } = command
-  if (isHere && kind === 'operations') await refusing(readInOrder(file, putSize ?? undefined))
+  const isKnownLog = isHere && kind === 'operations'
+  const uri = target === null ? null : asUri(target)
+  if (isKnownLog) await refusing(readReplayLog({ ...specOf(command, file), target: uri }))
 
   const settings = {
     speed,
@@ -97,7 +101,18 @@ async function replayInPlace(command: Command, { file, kind, isHere }: Log): Pro
   }
   const asRun = { ...run.schema.parse({}).options, ...command, plan: 'replay.yaml' }
   const text = planOfLog(file, settings, kind === 'trace')
-  return await launch(withLogAllowed(asRun, file, isHere), { text, inputs: isHere ? [file] : [], isResumable: true })
+  // The plan doesn't know what its file is, and would also announce what a trace does.
+  const isAnnounced = isKnownLog && (uri === null || kindOf(uri) !== 'nothing')
+  const announcement = isAnnounced
+    ? logSentence('The replay', { log: file, target }, 'What it writes stays there.')
+    : undefined
+  const made = { text, announcement, inputs: isHere ? [file] : [], isResumable: true }
+  return await launch(withLogAllowed(asRun, file, isHere), made)
+}
+
+/** Returns how the agents will read the log. */
+function specOf({ speed, from, putSize }: Command, file: string): Omit<LogOfCopies, 'base'> {
+  return { log: file, speed: speed === 0 ? null : (speed ?? 1), from, ...(putSize !== null && { putBytes: putSize }) }
 }
 
 async function replayInOwnFolder(
@@ -108,14 +123,7 @@ async function replayInOwnFolder(
   const { speed, from, concurrency, putSize, copies } = given
   const { log: _, ...flags } = given
   const settings = { speed, from, put_size: putSize, concurrency }
-  const spec = {
-    log: file,
-    speed: speed === 0 ? null : (speed ?? 1),
-    from,
-    base: target,
-    ...(putSize !== null && { putBytes: putSize }),
-  }
-  const course = isHere ? await refusing(readCourse({ ...spec, base: asUri(target) }, file)) : null
+  const course = isHere ? await refusing(readCourse({ ...specOf(given, file), base: asUri(target) }, file)) : null
   const inputs = isHere ? [file] : []
 
   if (kindOf(target) === 'nothing') {
@@ -157,7 +165,7 @@ function announcementOf(course: Course | null, folder: string): string {
   if (course === null) return where
 
   const { log, before, recordedMs } = course
-  const time = recordedMs === null ? '' : ` in ${formatSeconds(recordedMs / 1000)}`
+  const time = recordedMs === null ? '' : ` in ${describeBounds(recordedMs, (ms) => formatSeconds(ms / 1000))}`
   const expected = before.filter((size) => size !== ABSENT)
   const things = plural(expected.length, isRemote(folder) ? 'object' : 'file')
   const bytes = formatBytes(expected.reduce((sum, size) => sum + size, 0))

@@ -96,7 +96,7 @@ function termsOf(
   }
 
   if (input === 'log') {
-    const sweep = 'replay the log at the speed max, with a concurrency of 8, 32 and 128'
+    const sweep = 'replay with --copies 1,10,100 or, in place, at the speed max with a concurrency of 8, 32 and 128'
     return { moreDepth: 'Raise concurrency', rate: 'the speed', threads: 'threads with --set', sweep, askServers }
   }
 

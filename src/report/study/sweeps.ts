@@ -81,7 +81,8 @@ export function loadsInWords(summary: RunSummary): Map<number, string> {
  */
 export function marksOf(point: LoadedPoint): Marks {
   const { answer, stage, steps, isChosen, isWhole, limitedBy, outside, results } = point
-  const [own = 'ops'] = answer?.main ?? []
+  // Copies that kept up, drawn over the copies, would show nothing.
+  const own = answer?.main.find((metric) => !steps.some(({ setting }) => setting === metric)) ?? 'ops'
   const limit = stage?.limit
 
   const best = isChosen && limit !== undefined ? 'best' : undefined

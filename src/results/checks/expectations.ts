@@ -160,7 +160,7 @@ function iterationsOf(points: readonly Chosen[]): StageSummary[] {
 function evidenceWithGaps(
   expectation: MetricExpectation,
   point: Chosen,
-  { planned }: Gaps,
+  { planned, iterations }: Gaps,
   unfinished: LimitCause | undefined,
 ): Evidence {
   const evidence = evidenceFor(expectation, point, planned)
@@ -168,10 +168,30 @@ function evidenceWithGaps(
   const gain = unseenGain(expectation, evidence.value, point.results)
   if (gain !== undefined) return { ...evidence, bounds: atLeast(evidence.value ?? 0, gain), uncheckedBy: gain }
 
+  const unknown = unknownStep(expectation, point, iterations)
+  const bounds = unknown === undefined ? evidence.bounds : atLeast(evidence.value ?? 0, unknown)
+
   // The most specific reason comes first: an iteration that ends in a pause may also have been cut short by it.
   const isOpen = evidence.bounds?.upper === Number.POSITIVE_INFINITY
   const ofValue = evidence.uncheckedBy ?? (isOpen ? evidence.bounds?.widenedBy : undefined)
-  return { ...evidence, uncheckedBy: unseenCause(expectation, point) ?? ofValue ?? unfinished }
+  return { ...evidence, bounds, uncheckedBy: unseenCause(expectation, point) ?? ofValue ?? unfinished }
+}
+
+/** For a metric that counts what a step has achieved, such as copies that kept up: a later step without a value may have achieved more. */
+function unknownStep(
+  { metric }: MetricExpectation,
+  point: Chosen,
+  iterations: readonly Iteration[],
+): LimitCause | undefined {
+  const { takesWorst, better } = metricOf(metric) ?? {}
+  if (!takesWorst || better !== 'higher') return undefined
+
+  const later = iterations.slice(iterations.findLastIndex(({ result }) => point.all.includes(result)) + 1)
+  const step = later.find(
+    ({ part, role, result }) =>
+      part === point.part && role === 'answer' && result.skipped === '' && !readingIn(result.metrics, metric),
+  )
+  return step && { code: 'LIMIT_NO_VALUE', values: { iteration: step.name } }
 }
 
 /** Efficiency compares steps, so it is no value of one point. */

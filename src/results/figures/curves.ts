@@ -283,10 +283,12 @@ function kneeIn(curve: readonly Measurement[], headline: string, rules: CurveRul
   return headline === 'ops' || headline === 'throughput' ? kneeOf(curve, headline) : undefined
 }
 
-/** Returns the step with the best value of a metric, whatever else happened in it. That is the first step if none has the metric. */
+/** Returns the step with the best value of a metric, whatever else happened in it. That is the first step if none has reached anything. */
 export function bestOf<M extends Measurement>(points: readonly M[], metric: string): M | undefined {
   const values = points.flatMap((point) => valueAt(point, metric) ?? [])
-  const best = metricOf(metric)?.better === 'lower' ? Math.min(...values) : Math.max(...values)
+  const isLowerBetter = metricOf(metric)?.better === 'lower'
+  const best = isLowerBetter ? Math.min(...values) : Math.max(...values)
+  if (best === 0 && !isLowerBetter) return points[0]
 
   return points.find((point) => valueAt(point, metric) === best) ?? points[0]
 }

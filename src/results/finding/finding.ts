@@ -106,7 +106,7 @@ function depthOrStorage(best: Step, higher: Step | undefined, growth: Growth | u
   }
 
   // All lanes were busy. That looks the same if they are too few, and if the storage can do no more.
-  if (missed !== undefined && !isCapped) {
+  if (missed !== undefined && !isCapped && usesLanes(missed)) {
     return [
       bottleneckOf('DEPTH_TOO_LOW', { sign: 'missed_rate' }),
       bottleneckOf('STORAGE_FULL', { sign: 'missed_rate' }),

@@ -1,6 +1,6 @@
 /** What more load did to the rate of a sweep. Pure. */
 
-import { ofMainLoad, readingIn, type StageSummary } from '../../criteria/mod.ts'
+import { FINDINGS, ofMainLoad, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { bestOf } from '../figures/curves.ts'
 import { isBelowRate } from '../figures/step-load.ts'
@@ -61,7 +61,9 @@ export function hasStopped({ lower, upper }: Growth): boolean {
 }
 
 /** Returns what the upper step had more of. More agents may help where more depth doesn't, and so may more jobs. */
-export function settingOf({ lower, upper }: Growth): 'agents' | 'jobs' | 'depth' {
+export function settingOf({ lower, upper }: Growth): 'agents' | 'copies' | 'jobs' | 'depth' {
+  if (upper.steps.some(({ setting }) => setting === 'copies')) return 'copies'
+
   const hasGrown = (amountOf: Parameters<typeof ofAllAgents>[1]): boolean =>
     ofAllAgents(upper, amountOf) > ofAllAgents(lower, amountOf)
 
@@ -84,8 +86,10 @@ export function isPaced({ results }: Step): boolean {
 }
 
 /** Tells whether the main load fell behind its fixed rate in at least half of the step's runs. */
-export function missedRate({ results }: Step): boolean {
-  const missed = results.map(ofMainLoad).filter(({ causes }) => isBelowRate(causes))
+export function missedRate(step: Step): boolean {
+  const { results } = step
+  const fellBehind = (run: StageSummary): boolean => isPaced(step) && FINDINGS.some((kind) => kind.fellBehind?.(run))
+  const missed = results.filter((run) => isBelowRate(ofMainLoad(run).causes) || fellBehind(run))
   return missed.length > 0 && 2 * missed.length >= results.length
 }
 

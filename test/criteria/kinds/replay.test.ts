@@ -4,11 +4,15 @@ import { expect, it } from 'vitest'
 import { replay } from '../../../src/criteria/kinds/replay/findings.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 
-const PLAYED = { status: 'ok', seconds: 60, stats: [], replayed: { copies: 4, agents: 2, recordedSeconds: 60 } }
+const recordedIn = (lower: number, upper: number) => ({ copies: 4, agents: 2, recordedSeconds: { lower, upper } })
+const PLAYED = { status: 'ok', seconds: 60, stats: [], replayed: recordedIn(60, 60) }
 
 it.each([
   ['a tenth more time', [{}, { seconds: 66 }], true],
   ['more than that on one agent', [{}, { seconds: 66.1 }], false],
+  ['a time within the bounds of the recording', [{ replayed: recordedIn(50, 70) }, {}], null],
+  ['a time below those bounds', [{ replayed: recordedIn(55, 70) }, {}], true],
+  ['a time above them', [{ replayed: recordedIn(40, 54) }, {}], false],
   ['an error', [{}, { stats: [{ errors: 1 }] }], false],
   ['a stop', [{}, { status: 'failed', seconds: 5 }], null],
   ['an agent that was lost in the play', [{}, { soFar: {}, seconds: 5 }], null],
@@ -20,4 +24,21 @@ it.each([
     result: { ...PLAYED, ...own } as unknown as StageResult,
   }))
   expect(replay.join(agents).replayed?.keepsUp).toBe(keepsUp)
+})
+
+it.each([
+  [[true, true, false], 'The storage keeps up with 10 copies, but not with 100'],
+  [[false, false, false], "The storage doesn't keep up with 1 copy"],
+  [
+    [true, null, false],
+    "The storage keeps up with 1 copy. With 10 copies, the recorded time is too inexact to tell. The storage doesn't keep up with 100 copies",
+  ],
+  [[null, null, null], 'With 1 copy, the recorded time is too inexact to tell'],
+])('the answer of a sweep whose steps have kept up like %j', (steps, text) => {
+  const iterations = steps.map((keepsUp, at) => ({
+    outcome: 'complete',
+    causes: [],
+    replayed: { ...recordedIn(50, 70), copies: 10 ** at, keepsUp },
+  }))
+  expect(replay.answer(iterations as never)).toBe(text)
 })

@@ -1,6 +1,6 @@
 /** `paceline capture`: runs a program, and writes its operations on the files of one folder into a log. */
 
-import { closeSync, ftruncateSync, openSync, statSync, writeFileSync } from 'node:fs'
+import { closeSync, fstatSync, ftruncateSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { isCaptured } from '../../../io/mod.ts'
 import { inputError, usageError } from '../../../shared/errors.ts'
@@ -17,6 +17,8 @@ import { measureDelay, trace } from './strace.ts'
 
 /** Rows are written this often, so that a killed capture leaves a log, ms. */
 const FLUSH_MS = 100
+/** A log has the names of files that other users may not be allowed to list. */
+const PRIVATE = 0o600
 const PASSED_SIGNALS = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
 /** A terminal sends these to the program itself. */
 const KEY_SIGNALS: readonly string[] = ['SIGINT', 'SIGQUIT']
@@ -92,7 +94,7 @@ class LogFile implements Disposable {
   constructor(path: string) {
     this.path = path
     try {
-      this.#descriptor = openSync(path, 'a')
+      this.#descriptor = openSync(path, 'a', PRIVATE)
     } catch (error) {
       throw usageError(`--out: cannot write ${path}: ${describeReason(error)}`)
     }
@@ -102,10 +104,11 @@ class LogFile implements Disposable {
   begin(): void {
     if (this.hasBegun) return
     this.hasBegun = true
-    // A pipe can't be truncated.
-    orElse(() => ftruncateSync(this.#descriptor), undefined)
-    this.#text = `${CAPTURE_HEADER}\n`
-    this.flush()
+    this.#attempt(() => {
+      // A pipe can't be truncated.
+      if (fstatSync(this.#descriptor).isFile()) ftruncateSync(this.#descriptor)
+      writeFileSync(this.#descriptor, `${CAPTURE_HEADER}\n`)
+    })
   }
 
   add(row: CapturedRow): void {
@@ -114,12 +117,16 @@ class LogFile implements Disposable {
   }
 
   flush(): void {
+    if (this.#text !== '') this.#attempt(() => writeFileSync(this.#descriptor, this.#text))
+    this.#text = ''
+  }
+
+  #attempt(write: () => void): void {
     try {
-      if (this.#text !== '' && this.failure === null) writeFileSync(this.#descriptor, this.#text)
+      if (this.failure === null) write()
     } catch (error) {
       this.failure = describeReason(error)
     }
-    this.#text = ''
   }
 
   [Symbol.dispose](): void {

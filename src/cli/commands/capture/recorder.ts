@@ -4,8 +4,9 @@ import path from 'node:path'
 import type { CapturedCall, CapturedRow, Unseen } from '../../../work/kinds/replay/captured-rows.ts'
 import { detailsOf, lockOf, numberIn, textIn, waysOfOpen } from './arguments.ts'
 import type { CapturedFolder } from './folder.ts'
+import { type Delay, type OwnTime, Stopwatch } from './stopwatch.ts'
 import { type Name, SYSCALLS, type Syscall } from './syscalls.ts'
-import { type Delay, type OpenFile, Thread } from './threads.ts'
+import { type OpenFile, Thread } from './threads.ts'
 import type { TracedCall } from './trace-lines.ts'
 
 /** A call that fails with one of these has looked up its name. Others have hardly reached the storage. */
@@ -14,8 +15,9 @@ const LOOKUP_ERRORS = ['ENOENT', 'EEXIST', 'ENOTDIR', 'ENOTEMPTY', 'EISDIR', 'EI
 const ASKED_BYTES_MAX = 64 * 2 ** 20
 /** So many ended threads are kept for a parent that may still wait for them. */
 const ENDED_MAX = 10_000
+const NO_TIME: OwnTime = { us: 0, doubtUs: 0 }
 
-type Row = Omit<CapturedCall, 'thread' | 'pause' | 'took' | 'after'>
+type Row = Omit<CapturedCall, 'thread' | 'pause' | 'took' | 'doubt' | 'after'>
 type Of<Is extends Syscall['is']> = Extract<Syscall, { is: Is }>
 
 /** Hears the calls of all threads, in the order in which they have ended. */
@@ -35,7 +37,7 @@ export class Recorder {
   #threadCount = 0
   #handleCount = 0
   /** Of the call that is being recorded: its thread, and its time unless a row has taken that. */
-  #current!: { readonly thread: Thread; tookUs: number }
+  #current!: { readonly thread: Thread; took: OwnTime }
 
   constructor(folder: CapturedFolder, delay: Delay, write: (row: CapturedRow) => void) {
     this.#folder = folder
@@ -44,10 +46,12 @@ export class Recorder {
   }
 
   add(call: TracedCall): void {
-    const { pid, startUs, tookUs } = call
+    const { pid } = call
     if (this.firstPid === null) {
       this.firstPid = pid
-      this.#threads.set(pid, new Thread(this.#threadCount++, { threads: 0, files: new Map() }, { path: process.cwd() }))
+      const descriptors = { threads: 0, files: new Map() }
+      const stopwatch = new Stopwatch(this.#delay)
+      this.#threads.set(pid, new Thread(this.#threadCount++, descriptors, { path: process.cwd() }, stopwatch))
     }
     const thread = this.#threads.get(pid)
     if (thread === undefined) {
@@ -55,12 +59,12 @@ export class Recorder {
       return
     }
 
-    thread.begin(startUs, this.#delay)
-    const current = { thread, tookUs: Math.max(0, tookUs - this.#delay.withinUs) }
-    this.#current = current
+    const { before, within } = thread.stopwatch.measure(call)
+    thread.pause(before)
+    this.#current = { thread, took: within }
     if (call.name === 'exit') this.#exit(pid)
     else if (Object.hasOwn(SYSCALLS, call.name)) this.#record(call, SYSCALLS[call.name] as Syscall)
-    thread.end(startUs + tookUs, current.tookUs, this.#delay)
+    thread.pause(this.#current.took)
 
     if (SYSCALLS[call.name]?.is !== 'fork') return
     const early = this.#early.get(call.result) ?? []
@@ -98,7 +102,7 @@ export class Recorder {
       case 'seek':
         return this.#seek(call)
       case 'fork':
-        return void this.#threads.set(result, thread.fork(this.#threadCount++, args.join()))
+        return void this.#threads.set(result, thread.fork(this.#threadCount++, args.join(), call.startUs))
       case 'wait':
         return this.#wait(call)
       case 'change folder':
@@ -119,9 +123,9 @@ export class Recorder {
     }
 
     const { op, ...rest } = row
-    const pause = current.thread.takePause(this.count++)
-    this.#write({ op, thread: current.thread.number, ...pause, took: Math.round(current.tookUs), ...rest })
-    current.tookUs = 0
+    const times = current.thread.timesOfRow(this.count++, current.took)
+    this.#write({ op, thread: current.thread.number, ...times, ...rest })
+    current.took = NO_TIME
   }
 
   #noteUnseen(what: Unseen): void {
@@ -204,7 +208,7 @@ export class Recorder {
     if (open === undefined) return
 
     // The time in which it has waited for another process isn't the storage's.
-    if (/SETLKW|^LOCK_(EX|SH)$/.test(call.args[1] ?? '')) this.#current.tookUs = 0
+    if (/SETLKW|^LOCK_(EX|SH)$/.test(call.args[1] ?? '')) this.#current.took = NO_TIME
     this.#row({ op: 'lock', handle: open.handle, ...lock })
   }
 
@@ -253,7 +257,7 @@ export class Recorder {
     const pid = result || Number(/si_pid=(\d+)/.exec(args.join())?.[1])
     const child = this.#ended.get(pid)
     this.#ended.delete(pid)
-    if (child !== undefined && this.#current.thread.follow(child)) this.#current.tookUs = 0
+    if (child !== undefined && this.#current.thread.follow(child)) this.#current.took = NO_TIME
   }
 
   #exit(pid: number): void {

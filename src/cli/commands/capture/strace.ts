@@ -10,8 +10,8 @@ import { promisify } from 'node:util'
 import { inputError } from '../../../shared/errors.ts'
 import { codeOf } from '../../../shared/io-errors.ts'
 import { medianOf } from '../../../shared/numbers.ts'
+import type { Delay } from './stopwatch.ts'
 import { SYSCALLS } from './syscalls.ts'
-import type { Delay } from './threads.ts'
 import { OUTPUT_OPTIONS, type TracedCall } from './trace-lines.ts'
 import { TracePipe } from './trace-pipe.ts'
 
@@ -54,10 +54,9 @@ export async function trace(
   const pipe = path.join(folder.path, 'trace')
   await promisify(execFile)('mkfifo', [pipe])
 
-  using _reading = new TracePipe(pipe, onCall)
-
   const stdio = isQuiet ? (['ignore', 'ignore', 'pipe'] as const) : (['inherit', 'inherit', 'inherit'] as const)
   const child = spawn('strace', [...OUTPUT_OPTIONS, ...FILTER, '-o', pipe, '--', ...program], { stdio: [...stdio] })
+  using _reading = new TracePipe(pipe, child.pid ?? 0, onCall)
   const [[code, signal], complaints] = await Promise.all([once(child, 'exit'), child.stderr ? text(child.stderr) : ''])
   return { exit: code ?? SIGNAL_EXIT + constants.signals[signal as NodeJS.Signals], complaints }
 }

@@ -1,18 +1,10 @@
 /** What a captured thread has: its open files, its working folder, and the time that it has needed since its last row. Pure. */
 
+import type { CapturedCall } from '../../../work/kinds/replay/captured-rows.ts'
+import type { OwnTime, Stopwatch } from './stopwatch.ts'
+
 /** A thread that has waited for more children than this only follows the last ones. */
 const FOLLOWED_MAX = 8
-
-/** What strace adds to each call that it shows: to the time before it, and to its own. */
-export interface Delay {
-  readonly beforeUs: number
-  readonly withinUs: number
-}
-
-/** Returns what is left of a time without the delay of strace. That varies by about its own size, so less than that counts as nothing. */
-function beyond(delayUs: number, us: number): number {
-  return us < 2 * delayUs ? 0 : us - delayUs
-}
 
 /** A file that an open has given the program. Several descriptors of several processes may stand for it. */
 export interface OpenFile {
@@ -33,6 +25,7 @@ export class Thread {
   readonly descriptors: Descriptors
   /** The threads of a process share it. */
   readonly folder: { path: string }
+  readonly stopwatch: Stopwatch
   /** Its last row; -1 before the first. */
   #lastRow = -1
   /** The rows of other threads after which its pause has begun. */
@@ -40,29 +33,31 @@ export class Thread {
   /** The rows that it has followed from its start on. */
   #inherited: readonly number[] = []
   #pauseUs = 0
-  /** When its last call ended, by the clock of strace. Null before the first. */
-  #seenUs: number | null = null
+  /** How much longer the time since its last row may have been. */
+  #doubtUs = 0
 
-  constructor(number: number, descriptors: Descriptors, folder: Thread['folder']) {
+  constructor(number: number, descriptors: Descriptors, folder: Thread['folder'], stopwatch: Stopwatch) {
     this.number = number
     this.descriptors = descriptors
     this.folder = folder
+    this.stopwatch = stopwatch
     descriptors.threads++
   }
 
-  /** Returns a new thread that goes on from here. `flags`: those of its clone call. */
-  fork(number: number, flags: string): Thread {
+  /** Returns a new thread that goes on from here. `flags`: those of its clone call, which began at `atUs`. */
+  fork(number: number, flags: string, atUs: number): Thread {
     let { descriptors } = this
     if (!flags.includes('CLONE_FILES')) {
       descriptors = { threads: 0, files: new Map(descriptors.files) }
       for (const file of descriptors.files.values()) file.descriptors++
     }
 
-    const child = new Thread(number, descriptors, flags.includes('CLONE_FS') ? this.folder : { ...this.folder })
+    const folder = flags.includes('CLONE_FS') ? this.folder : { ...this.folder }
+    const child = new Thread(number, descriptors, folder, this.stopwatch.fork(atUs))
     child.#follows = this.#rows
     child.#inherited = this.#rows
     child.#pauseUs = this.#pauseUs
-    child.#seenUs = this.#seenUs
+    child.#doubtUs = this.#doubtUs
     return child
   }
 
@@ -71,26 +66,22 @@ export class Thread {
     return this.#lastRow < 0 ? this.#follows : [...this.#follows, this.#lastRow]
   }
 
-  /** Adds the time until a call to the pause. */
-  begin(startUs: number, { beforeUs }: Delay): void {
-    if (this.#seenUs !== null) this.#pauseUs += beyond(beforeUs, startUs - this.#seenUs)
-    this.#seenUs = startUs
+  /** Adds a time that no row has to the pause. */
+  pause({ us, doubtUs }: OwnTime): void {
+    this.#pauseUs += us
+    this.#doubtUs += doubtUs
   }
 
-  /** Ends a call. `idleUs`: its time without the delay, if no row has that. */
-  end(endUs: number, idleUs: number, { withinUs }: Delay): void {
-    this.#pauseUs += beyond(withinUs, idleUs + withinUs)
-    this.#seenUs = endUs
-  }
-
-  /** Returns what a new row says about the time before it, and begins the next pause. */
-  takePause(row: number): { pause: number; after?: number[] } {
-    const pause = Math.round(this.#pauseUs)
+  /** Returns the times of a new row, and begins the next pause. */
+  timesOfRow(row: number, took: OwnTime): Pick<CapturedCall, 'pause' | 'took' | 'doubt' | 'after'> {
+    const doubt = Math.round(this.#doubtUs + took.doubtUs)
+    const times = { pause: Math.round(this.#pauseUs), took: Math.round(took.us), doubt }
     const after = this.#follows.filter((one) => one !== this.#lastRow)
     this.#pauseUs = 0
+    this.#doubtUs = 0
     this.#follows = []
     this.#lastRow = row
-    return after.length === 0 ? { pause } : { pause, after }
+    return after.length === 0 ? times : { ...times, after }
   }
 
   /**
@@ -103,6 +94,7 @@ export class Thread {
     const others = this.#follows.filter((row) => !child.#inherited.includes(row))
     this.#follows = [...new Set([...others, ...child.#rows])].slice(-FOLLOWED_MAX)
     this.#pauseUs = child.#pauseUs
+    this.#doubtUs = child.#doubtUs
     return true
   }
 }

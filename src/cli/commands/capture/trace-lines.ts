@@ -18,6 +18,8 @@ export interface TracedCall {
   readonly detail: string
   readonly startUs: number
   readonly tookUs: number
+  /** How long its thread has stood still at this call and the next few. See stalls.ts. */
+  readonly stalledUs?: number | undefined
 }
 
 const LINE = /^(\d+) +(\d+)\.(\d{6}) (.*)$/

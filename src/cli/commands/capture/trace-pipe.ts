@@ -1,72 +1,57 @@
-/**
- * Reads the output of strace from a named pipe. Parsing takes the CPU from the program and strace, and their wait would look like a pause or
- * a slow call. So the text waits in memory while the program makes many calls.
- */
+/** Reads the output of strace from a named pipe. It looks on a timer, because waking up for each line would slow the program down. */
 
 import { closeSync, constants, openSync, readSync } from 'node:fs'
 import { orElse } from '../../../shared/io-errors.ts'
+import { Stalls } from './stalls.ts'
 import { type TracedCall, TraceLines } from './trace-lines.ts'
 
-/** If the pipe gets full, the program stands still. */
 const READ_EVERY_MS = 2
-/** A pipe holds 16 pages. */
+/** A pipe holds 16 pages, of 4 KiB or more. If it gets full, strace and the program stand still. */
+const FULL_BYTES = 14 * 4096
 const PIPE_BYTES_MAX = 2 ** 20
-/** That is the text of about half a million calls. */
-const WAITING_BYTES_MAX = 2 ** 27
-/** One read in this many is followed by some parsing anyway, so that a killed capture leaves a log. */
-const READS_BETWEEN_PARSES = 50
 
 /** Dispose of it when strace has ended: it then gives `onCall` the remaining calls. */
 export class TracePipe implements Disposable {
   readonly #onCall: (call: TracedCall) => void
+  readonly #stalls: Stalls
   readonly #descriptor: number
   readonly #timer: NodeJS.Timeout
   readonly #buffer = Buffer.alloc(PIPE_BYTES_MAX)
   readonly #lines = new TraceLines()
-  readonly #waiting: string[] = []
-  #waitingBytes = 0
-  #reads = 0
-  /** The start of a line whose end hasn't been parsed. */
+  /** The start of a line whose end hasn't come yet. */
   #rest = ''
+  /** If the last read has found the pipe full: the time since the read before it. */
+  #blockedUs = 0
+  #readAt = performance.now()
 
-  constructor(pipe: string, onCall: (call: TracedCall) => void) {
+  constructor(pipe: string, stracePid: number, onCall: (call: TracedCall) => void) {
     this.#onCall = onCall
+    this.#stalls = new Stalls(stracePid)
     // Opening it for writing too doesn't wait for strace.
     this.#descriptor = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK)
-    this.#timer = setInterval(() => this.#look(), READ_EVERY_MS)
+    this.#timer = setInterval(() => this.#read(), READ_EVERY_MS)
   }
 
-  #look(): void {
-    const isQuiet = this.#read() === 0
-    if (isQuiet || this.#reads++ % READS_BETWEEN_PARSES === 0) this.#parseOldest()
-    while (this.#waitingBytes > WAITING_BYTES_MAX) this.#parseOldest()
-  }
-
-  /** Empties the pipe, and returns the number of its bytes. */
-  #read(): number {
+  #read(): void {
+    // The call that a full pipe has held up only comes with the next read.
+    const blockedUs = this.#blockedUs
     // An empty pipe gives EAGAIN.
     const bytes = orElse(() => readSync(this.#descriptor, this.#buffer), 0)
-    if (bytes > 0) this.#waiting.push(this.#buffer.toString('latin1', 0, bytes))
-    this.#waitingBytes += bytes
-    return bytes
-  }
+    const sinceUs = 1000 * (performance.now() - this.#readAt)
+    this.#readAt = performance.now()
 
-  #parseOldest(): void {
-    const text = this.#waiting.shift() ?? ''
-    this.#waitingBytes -= text.length
+    const lines = (this.#rest + this.#buffer.toString('latin1', 0, bytes)).split('\n')
+    this.#rest = lines.pop() ?? ''
+    const calls = lines.flatMap((line) => this.#lines.read(line) ?? [])
+    if (calls.length === 0) return
 
-    const whole = (this.#rest + text).split('\n')
-    this.#rest = whole.pop() ?? ''
-    for (const line of whole) {
-      const call = this.#lines.read(line)
-      if (call !== null) this.#onCall(call)
-    }
+    this.#blockedUs = bytes >= FULL_BYTES ? sinceUs : 0
+    for (const call of this.#stalls.addTo(calls, blockedUs)) this.#onCall(call)
   }
 
   [Symbol.dispose](): void {
     clearInterval(this.#timer)
     this.#read()
     closeSync(this.#descriptor)
-    while (this.#waiting.length > 0) this.#parseOldest()
   }
 }

@@ -2,7 +2,17 @@
 
 import { z } from 'zod'
 import { formatCount, formatMicroseconds, formatMilliseconds, formatSeconds } from '../../../shared/format.ts'
-import { type AgentResult, type Findings, ofWholeStage, type StageWith, type ValuesIn } from '../../findings.ts'
+import { recordedSeconds } from '../../../work/kinds/replay/data.ts'
+import type { StageResult } from '../../../work/types.ts'
+import {
+  type AgentResult,
+  type Bounds,
+  describeBounds,
+  type Findings,
+  ofWholeStage,
+  type StageWith,
+  type ValuesIn,
+} from '../../findings.ts'
 
 /** The storage keeps up if the replay takes at most this many times as long as the recording. */
 const SLOWER_MAX = 1.1
@@ -14,14 +24,15 @@ const number = z.number()
 
 const fields = {
   replayed: z
-    .object({ copies: number, seconds: number, recordedSeconds: number.nullable(), keepsUp: z.boolean().nullable() })
+    .object({ copies: number, seconds: number, recordedSeconds, keepsUp: z.boolean().nullable() })
     .optional()
     .describe(
-      'how many [copies of a log](../guide/replays.md#how-many-copies) were played, how long that and the recording took, and whether the storage kept up; null if that is unknown',
+      'how many [copies of a log](../guide/replays.md#how-many-copies) were played, how long that took, the bounds of the recorded time, and whether the storage kept up; null if that is unknown',
     ),
 }
 
 type Own = ValuesIn<typeof fields>
+type Replayed = NonNullable<Own['replayed']>
 type ReplayStage = StageWith<Own>
 
 export const replay = {
@@ -52,6 +63,7 @@ export const replay = {
   inputOf: (type) => (TYPES.includes(type) ? 'log' : undefined),
   // A log decides how many operations there are in each second, and on each agent.
   setsOwnPace: (_, type) => TYPES.includes(type),
+  fellBehind: ({ replayed }) => replayed?.keepsUp === false,
   isUneven: ({ replayed }) => replayed !== undefined,
 } as const satisfies Findings<Own>
 
@@ -63,16 +75,22 @@ function join(agents: readonly AgentResult[]): Own {
 
   const { copies, recordedSeconds } = first
   const seconds = Math.max(...results.map((result) => result.seconds))
-  // An operation that fails may be quick, but does no work.
-  const hasErrors = results.some(({ stats }) => stats.some(({ errors }) => errors > 0))
-  const isBehind = recordedSeconds !== null && (hasErrors || seconds > SLOWER_MAX * recordedSeconds)
-  const isWhole = results.filter(({ status, soFar }) => status === 'ok' && soFar === undefined).length >= first.agents
-  const keepsUp = isBehind ? false : (recordedSeconds !== null && isWhole) || null
+  const keepsUp = recordedSeconds && hasKeptUp(results, first.agents, seconds, recordedSeconds)
   return { replayed: { copies, seconds, recordedSeconds, keepsUp } }
 }
 
+/** Null if that is unknown. `agents`: how many have divided the copies. */
+function hasKeptUp(results: readonly StageResult[], agents: number, seconds: number, recorded: Bounds): boolean | null {
+  // An operation that fails may be quick, but does no work.
+  if (results.some(({ stats }) => stats.some(({ errors }) => errors > 0))) return false
+  if (seconds > SLOWER_MAX * recorded.upper) return false
+
+  const finished = results.filter(({ status, soFar }) => status === 'ok' && soFar === undefined)
+  return finished.length >= agents && seconds <= SLOWER_MAX * recorded.lower ? true : null
+}
+
 function cells({ replayed }: ReplayStage): Record<string, string> {
-  return replayed?.recordedSeconds == null ? {} : { recorded: timeText(replayed.recordedSeconds) }
+  return replayed?.recordedSeconds == null ? {} : { recorded: describeBounds(replayed.recordedSeconds, timeText) }
 }
 
 /** Compares the time with that of the recording, and names the kinds of operations that took the most time in all. */
@@ -82,7 +100,9 @@ function answerOfOne({ replayed, ops }: ReplayStage): string {
   const times =
     recordedSeconds === null
       ? []
-      : [`${subject} took ${timeText(seconds)}, against ${timeText(recordedSeconds)} when it was recorded`]
+      : [
+          `${subject} took ${timeText(seconds)}, against ${describeBounds(recordedSeconds, timeText)} when it was recorded`,
+        ]
 
   const slowest = ops.toSorted((a, b) => b.count * b.meanUs - a.count * a.meanUs).slice(0, NAMED_OPS)
   const texts = slowest.map(({ op, count, meanUs }) => `${op} (${formatCount(count)} x ${formatMicroseconds(meanUs)})`)
@@ -100,22 +120,29 @@ function answer(iterations: readonly ReplayStage[]): string {
   const whole = iterations.filter(({ replayed, outcome }) => replayed !== undefined && outcome === 'complete')
   if (whole[0] !== undefined && whole.length === 1) return answerOfOne(whole[0])
 
-  const played = whole.flatMap(({ replayed }) => (replayed?.keepsUp == null ? [] : replayed))
+  const played = whole.flatMap(({ replayed }) => (replayed?.recordedSeconds == null ? [] : replayed))
   if (played.length === 0) return ''
 
   const most = Math.max(0, ...played.filter(({ keepsUp }) => keepsUp).map(({ copies }) => copies))
-  const next = Math.min(...played.map(({ copies }) => copies).filter((copies) => copies > most))
-  if (!Number.isFinite(next)) return `The storage keeps up with ${copiesText(most)}, the most that were tried`
+  const higher = played.filter(({ copies }) => copies > most).toSorted((a, b) => a.copies - b.copies)
+  const [next] = higher
+  const keptUp = `The storage keeps up with ${copiesText(most)}`
+  if (next === undefined) return `${keptUp}, the most that were tried`
 
-  const isOfClient = iterations.some(
-    ({ replayed, causes }) => replayed?.copies === next && causes.some(({ code }) => code.startsWith('CPU_SATURATED')),
-  )
-  if (isOfClient) {
-    const known = most === 0 ? '' : `The storage keeps up with ${copiesText(most)}. `
-    return `${known}With ${formatCount(next)}, the client was too busy to tell`
-  }
-  if (most === 0) return `The storage doesn't keep up with ${copiesText(next)}`
-  return `The storage keeps up with ${copiesText(most)}, but not with ${formatCount(next)}`
+  const isClientBusy = (step: Replayed): boolean =>
+    whole.some(
+      ({ replayed, causes }) => replayed === step && causes.some(({ code }) => code.startsWith('CPU_SATURATED')),
+    )
+  const tooMany = higher.find((step) => step.keepsUp === false && !isClientBusy(step))
+  if (tooMany === next && most > 0) return `${keptUp}, but not with ${formatCount(next.copies)}`
+
+  const doubt = isClientBusy(next) ? 'the client was too busy' : 'the recorded time is too inexact'
+  const sentences = [
+    ...(most > 0 ? [keptUp] : []),
+    ...(tooMany === next ? [] : [`With ${copiesText(next.copies)}, ${doubt} to tell`]),
+    ...(tooMany === undefined ? [] : [`The storage doesn't keep up with ${copiesText(tooMany.copies)}`]),
+  ]
+  return sentences.join('. ')
 }
 
 function copiesText(count: number): string {

@@ -69,7 +69,7 @@ export function scriptToPlay(work: CopiesStageWork, step: Step): Scripted | null
   const { recordedMs } = step.course
   const isCaptured = log.calls !== undefined
   const keepsTimes = !isCaptured && work.replayed.speed !== null
-  const opsPerSecond = keepsTimes ? (1000 * part.count) / Math.max(1, recordedMs ?? 0) : null
+  const opsPerSecond = keepsTimes ? (1000 * part.count) / Math.max(1, recordedMs?.lower ?? 0) : null
   const own: ExecuteWork = {
     ...work,
     ops: opsOf(part),
@@ -97,7 +97,8 @@ export function withPlayed(
   { replayed }: CopiesStageWork,
   { course, division }: Step,
 ): StageResult {
-  const recordedSeconds = course.recordedMs === null ? null : course.recordedMs / 1000
+  const { recordedMs } = course
+  const recordedSeconds = recordedMs && { lower: recordedMs.lower / 1000, upper: recordedMs.upper / 1000 }
   return { ...result, replayed: { copies: replayed.count, agents: division.agents, recordedSeconds } }
 }
 

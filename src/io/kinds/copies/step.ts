@@ -1,6 +1,6 @@
 /** One step of a replay on one agent: its folder, and the part of the copies that this agent creates, plays, checks and deletes. Pure. */
 
-import { kindOf, localPath } from '../../../shared/schemes.ts'
+import { kindOf, localPath, schemeOf } from '../../../shared/schemes.ts'
 import type { CopiesSpec } from '../../../work/kinds/replay/data.ts'
 import { paceOf } from '../../../work/lanes/growth.ts'
 import { OPS } from '../../../work/operations.ts'
@@ -13,6 +13,8 @@ import { ABSENT, type Course } from '../replay/course.ts'
 import { type Division, folderOfCopy, Rounds } from '../replay/rounds.ts'
 
 const [GET, PUT] = [OPS.indexOf('get'), OPS.indexOf('put')]
+/** Direct reads of multiples of this size work on nearly all file systems. */
+const USUAL_UNIT = 4096
 
 /** The agents that have begun a step keep their parts to its end. */
 export class Step {
@@ -34,14 +36,12 @@ export class Step {
     const { log } = course
     const path = localPath(base)
     const isCaptured = log.calls !== undefined
-    this.course = course
     this.base = base
     this.folder = folder
-    this.notDirect =
-      path === null || directUnit === undefined || isCaptured
-        ? null
-        : whyNotDirect(path, directUnit, partialReadsIn(log))
+    this.notDirect = path === null || directUnit === undefined || isCaptured ? null : whyNotDirect(path, directUnit, [])
     this.uri = (isCaptured || this.notDirect !== null ? `file://${path}` : base) + folder
+    const isDirect = schemeOf(this.uri) === 'direct'
+    this.course = isDirect ? { ...course, log: withWholeBlocks(log, directUnit ?? USUAL_UNIT) } : course
     this.rounds = new Rounds(division, log.names.count)
     this.division = division
     this.#unsure = new SharedArrayBuffer(this.rounds.count * log.names.count)
@@ -164,10 +164,13 @@ export class Step {
   }
 }
 
-/** Yields the sizes of the gets that read a part of their object. */
-function* partialReadsIn(log: ReplayLog): Generator<number> {
-  const [bytes, sizes] = [new Float64Array(log.bytes), new Float64Array(log.sizes)]
+/** Rounds the gets that read a part of their object up to whole blocks, because direct I/O can't read less. */
+function withWholeBlocks(log: ReplayLog, unit: number): ReplayLog {
+  const rounded = log.bytes.slice(0)
+  const [bytes, sizes] = [new Float64Array(rounded), new Float64Array(log.sizes)]
   for (const [at, op] of new Uint8Array(log.ops).entries()) {
-    if (op === GET && (bytes[at] ?? 0) < (sizes[at] ?? 0)) yield bytes[at] ?? 0
+    const [read = 0, size = 0] = [bytes[at], sizes[at]]
+    if (op === GET && read < size) bytes[at] = Math.min(size, Math.ceil(read / unit) * unit)
   }
+  return { ...log, bytes: rounded }
 }

@@ -24,6 +24,7 @@ export async function courseOfObjects(spec: LogOfCopies, file: string): Promise<
   const log = await packed(rows, playable, { before })
   const starts = new Float64Array(log.starts)
   for (const [at, start] of starts.entries()) starts[at] = start / (spec.speed ?? 1)
+  const lastMs = starts.at(-1) ?? 0
 
   const lacking = order.length - playable.length
   const skipped = causeOf('ROWS_SKIPPED', { rows: `${plural(lacking, 'operation')} on objects that it had deleted` })
@@ -42,7 +43,7 @@ export async function courseOfObjects(spec: LogOfCopies, file: string): Promise<
     after,
     folders: paths.filter((path) => path.endsWith('/')),
     peak,
-    recordedMs: spec.speed === null ? null : starts.at(-1) || null,
+    recordedMs: spec.speed === null || lastMs === 0 ? null : { lower: lastMs, upper: lastMs },
     openFiles: 0,
   }
 }

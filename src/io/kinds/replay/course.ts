@@ -17,8 +17,8 @@ export interface Course {
   readonly folders: readonly string[]
   /** What one copy takes at its fullest. */
   readonly peak: Space
-  /** How long the log took. Null if it has no times to keep. */
-  readonly recordedMs: number | null
+  /** How long the log took. A capture only knows bounds of that. Null if it has no times to keep. */
+  readonly recordedMs: { readonly lower: number; readonly upper: number } | null
   /** The most files that one copy keeps open. */
   readonly openFiles: number
 }

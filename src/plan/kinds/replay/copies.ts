@@ -55,6 +55,7 @@ export const replayCopies = stageKind({
     const { log, speed, from = null, put_size: putBytes, concurrency } = written
     checkLogPath(log, at)
     checkTargets(at)
+    checkReachable(written.expect?.copies_above, written.steps?.copies ?? [written.copies], at)
 
     const partOf = (phase: CopiesSpec['phase']): StagePart<CopiesStageWork> => ({
       name: at.name + ENDINGS[phase],
@@ -100,6 +101,13 @@ function placeOf({ place, plan }: Scene): Pick<CopiesSpec, 'base' | 'directUnit'
   const [base = ''] = urisOf([{ ...opIn('', 'put', 0), path: '' }], place)
   const around = pathAround(base, plan)
   return { base, ...(around !== undefined && { directUnit: around.unit }) }
+}
+
+/** Reports a limit that even the most copies can't meet. */
+function checkReachable(above: unknown, counts: readonly (string | number)[], { source, keys }: Reading): void {
+  const most = Math.max(...counts.map(Number))
+  if (typeof above === 'number' && above >= most)
+    source.problem([...keys, 'expect', 'copies_above'], `must be below ${most}, the most copies that are tried`)
 }
 
 function checkTargets({ source, plan, name, path }: Reading): void {

@@ -46,6 +46,8 @@ const call = z.object({
   /** The time that the program needed before the call, and that of the call, in µs. Neither has the delay of strace. */
   pause: amount,
   took: amount,
+  /** How much longer the two together may have been, because that delay varies. */
+  doubt: amount.optional(),
   /** Earlier calls of other threads, by their numbers from 0. The pause began when those had ended, as after a fork or a wait. */
   after: z.array(amount).max(64).optional(),
   /** A call has one of these two, and an open has both. */

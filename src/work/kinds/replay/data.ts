@@ -41,12 +41,12 @@ export function copiesFolder(planId: string, sequence: number): string {
   return `replay-${sha256(`${planId} ${sequence}`).slice(0, 12)}/`
 }
 
+/** The bounds of the time that a log took when it was recorded, at the speed of the replay. Null if it has no times to keep. */
+export const recordedSeconds = z.object({ lower: amount, upper: amount }).nullable()
+
 export const copiesResult = {
-  /**
-   * `agents`: those that have divided the copies. `recordedSeconds`: how long the log took, at the speed of the replay. Null if it has no
-   * times to keep.
-   */
-  replayed: z.object({ copies: count, agents: count, recordedSeconds: amount.nullable() }).exactOptional(),
+  /** `agents`: those that have divided the copies. */
+  replayed: z.object({ copies: count, agents: count, recordedSeconds }).exactOptional(),
 }
 
 export const copiesCauses = {

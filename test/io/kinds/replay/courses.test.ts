@@ -66,7 +66,7 @@ describe("a server's log", () => {
 
     expect(sizesIn(course, course.before)).toEqual({ read: 30, old: 0 })
     expect(sizesIn(course, course.after)).toEqual({ read: 5, new: 7 })
-    expect(course.recordedMs).toBe(5000)
+    expect(course.recordedMs).toEqual({ lower: 5000, upper: 5000 })
   })
 
   it('plays the marker of a folder as an object in it', async () => {
@@ -99,8 +99,16 @@ describe('a captured log', () => {
 
     expect(sizesIn(course, course.before)).toEqual({ 'db/main': 8192 })
     expect(sizesIn(course, course.after)).toEqual({ 'db/main': 120 })
-    expect([course.folders, course.recordedMs, course.log.warnings]).toEqual([['db/'], 7.5, []])
-    expect((await courseOfCapture(captured(...JOURNAL), null)).recordedMs).toBe(2.5)
+    expect([course.folders, course.recordedMs, course.log.warnings]).toEqual([['db/'], { lower: 7.5, upper: 7.5 }, []])
+    expect((await courseOfCapture(captured(...JOURNAL), null)).recordedMs).toEqual({ lower: 2.5, upper: 2.5 })
+  })
+
+  it.each([
+    [10, 7.5],
+    [200, 8.5],
+  ])('with a doubt of %i µs in each call, it may have taken %f ms', async (doubt, upper) => {
+    const course = await courseOfCapture(captured(...JOURNAL.map((row) => ({ ...row, doubt }))), 1)
+    expect(course.recordedMs).toEqual({ lower: 7.5, upper: expect.closeTo(upper) })
   })
 
   it('says what it lacks, and what it cannot repeat', async () => {

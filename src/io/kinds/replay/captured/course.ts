@@ -29,6 +29,8 @@ import { shared, tracksOf } from './tracks.ts'
 
 /** A replay that can't repeat more of its calls than this has done other work than was asked for. */
 const SKIPPED_SHARE_MAX = 0.1
+/** A smaller doubt about the recorded time hardly changes which copies keep up, so the time counts as exact. */
+const DOUBT_SHARE_MIN = 0.03
 /** A request has room for two such paths. */
 const PATH_BYTES_MAX = NAME_BYTES / 2 - 1
 
@@ -74,12 +76,15 @@ class CourseBuilder {
   readonly #lasts = new Map<number, number>()
   /** By thread and other thread: the last call of the other that it has waited for. */
   readonly #awaited = new Map<number, Map<number, number>>()
+  /** By call: the latest time at which it may have ended in the recording, ms. */
+  readonly #latestEnds: Float64Array
   readonly #columns
   readonly #recording
 
   /** `most`: the rows of the log. */
   constructor(most: number, speed: number | null) {
     this.#speed = speed ?? Number.POSITIVE_INFINITY
+    this.#latestEnds = new Float64Array(most)
     this.#columns = {
       ops: new Uint8Array(most),
       nameOf: new Uint32Array(most),
@@ -149,16 +154,18 @@ class CourseBuilder {
   }
 
   /** Notes when a call began and ended, and which calls of other threads it waits for. `needed`: those that its names demand. */
-  #time({ thread, pause, took, after = [] }: CapturedCall, at: number, needed: readonly number[]): void {
+  #time({ thread, pause, took, doubt = 0, after = [] }: CapturedCall, at: number, needed: readonly number[]): void {
     const { threadOf, starts, ends, waits, follows } = this.#recording
-    const endOf = (calls: readonly number[]): number => calls.reduce((most, one) => Math.max(most, ends[one] ?? 0), 0)
     const last = this.#lasts.get(thread)
+    const pausedAfter = last === undefined ? after : [last, ...after]
+    const startBy = (ends: Float64Array): number =>
+      Math.max(latestOf(pausedAfter, ends) + pause / 1000 / this.#speed, latestOf(needed, ends))
 
-    const pausedFrom = endOf(last === undefined ? after : [last, ...after])
-    const start = Math.max(pausedFrom + pause / 1000 / this.#speed, endOf(needed))
+    const start = startBy(ends)
     threadOf[at] = thread
     starts[at] = start
     ends[at] = start + took / 1000
+    this.#latestEnds[at] = startBy(this.#latestEnds) + (took + doubt) / 1000
     this.#lasts.set(thread, at)
     if (after.length > 0) follows.add(at)
 
@@ -207,7 +214,7 @@ class CourseBuilder {
       after: this.#sizesOf(last ?? []),
       folders: folders.map((folder) => `${shorten(folder)}/`),
       peak: tree.peak,
-      recordedMs: ends.reduce((most, end) => Math.max(most, end)) || null,
+      recordedMs: recordedTime(ends, this.#latestEnds),
       openFiles: mostOpen,
     }
   }
@@ -228,6 +235,19 @@ class CourseBuilder {
     const rows = `${plural(count, 'call')} on files that another program had made or removed`
     return count === 0 ? unseen : [...unseen, causeOf('ROWS_SKIPPED', { rows })]
   }
+}
+
+/** Returns when the last of these calls has ended. */
+function latestOf(calls: readonly number[], ends: Float64Array): number {
+  return calls.reduce((most, call) => Math.max(most, ends[call] ?? 0), 0)
+}
+
+/** Returns the bounds of the time of all calls. Null if they have no times. */
+function recordedTime(ends: Float64Array, latestEnds: Float64Array): Course['recordedMs'] {
+  const lower = ends.reduce((most, end) => Math.max(most, end))
+  const upper = latestEnds.reduce((most, end) => Math.max(most, end))
+  if (upper === 0) return null
+  return { lower, upper: upper - lower < DOUBT_SHARE_MIN * lower ? lower : upper }
 }
 
 /** Returns the first `length` numbers in shared memory. */
