@@ -205,13 +205,13 @@ function commitOf(folder) {
   return status === 0 ? stdout.trim() : undefined
 }
 
-/** Changes with the sources, the scripts that start them, what was made from C, and the Node. */
+/** Changes with the sources, the scripts that pack and start them, what was made from C, and the Node. */
 function stateFor(platform) {
   const node = usesOwnNode(platform) ? process.version : NODE_VERSION
   const bundle = installedMain('bundle')
   const packed = bundle === undefined ? '' : String(statSync(bundle).ctimeMs)
   const scripts = [START, ...SCRIPTS].map((script) => path.join(root, script))
-  const files = [...scripts, ...nativeParts.map((part) => made(part, platform))]
+  const files = [import.meta.filename, ...scripts, ...nativeParts.map((part) => made(part, platform))]
   return hashOf([stateOf(root), node, packed, ...files.map((file) => readFileSync(file))])
 }
 
