@@ -229,10 +229,8 @@ class RunningMesh implements Mesh {
   }
 
   peers(): readonly PeerInfo[] {
-    const { role, version } = this.#options
-    const runtime = runtimeName()
-    const { peerId, name, incarnation } = this
-    const self: PeerInfo = { peerId, name, incarnation, role, version, runtime, addrs: this.addrs(), connected: true }
+    const { wire: _, run: __, ...identity } = this.#peers.identity
+    const self: PeerInfo = { peerId: this.peerId, ...identity, addrs: this.addrs(), connected: true }
     return [self, ...this.#peers.list()]
   }
 
@@ -388,7 +386,7 @@ class RunningMesh implements Mesh {
     this.#gossip = new GossipTopic(this.#node, this.#options.runId, this.incarnation, {
       onMessage: (from, incarnation, message, at) => this.#take(from, incarnation, message, at),
       onProgress: (from, incarnation, data) => this.#onProgress(from, incarnation, data),
-      onRefused: (reason, from, expected, got) => this.#peers.refuse(from, reason, expected, got),
+      onRefused: (reason, from, expected, got) => this.#peers.receiver.refuse(from, reason, expected, got),
       onWatching: (from) => this.#subscribers.add(from),
       knows: (peer, incarnation) => this.#peers.records.agentOf(peer, incarnation) !== undefined,
       guardOf: (peer) => this.#peers.guardOf(peer),
@@ -418,7 +416,7 @@ class RunningMesh implements Mesh {
     stream.addEventListener('close', () => {
       this.#clients -= 1
     })
-    const onRefused = (expected: string, got: string) => this.#peers.refuse(peer, 'request', expected, got)
+    const onRefused = (expected: string, got: string) => this.#peers.receiver.refuse(peer, 'request', expected, got)
     handler(clientChannel(stream, { peer, bytesMax: limits.requestBytesMax, budget: requestBudget(), onRefused }))
   }
 
@@ -428,7 +426,7 @@ class RunningMesh implements Mesh {
       const { to, message } = output
       if (message.type === 'join' && message.returning !== undefined && this.#refusesRelease(to)) return
       if (!needsExistingLink(message) || this.#peers.isLinked(to)) this.#peers.send(to, message)
-      if (answeredAtOnce.has(message.type)) this.#peers.expectAnswer(to)
+      if (answeredAtOnce.has(message.type)) this.#peers.upkeep.expectAnswer(to)
     } else if (output.type === 'broadcast') {
       this.#gossip?.message(output.message)
       this.#successors.seek(output.message)
@@ -452,7 +450,7 @@ class RunningMesh implements Mesh {
     if (output.type === (this.#options.group === undefined ? 'leader_elected' : 'decided'))
       clearInterval(this.#connectingTimer)
     if (output.type === 'decided' && this.#options.group !== undefined) {
-      this.#peers.fellows = new Set(rosterOf(output.decision).map(({ peer }) => peer))
+      this.#peers.receiver.fellows = new Set(rosterOf(output.decision).map(({ peer }) => peer))
     }
     if (output.type === 'left') this.#left.resolve()
   }
@@ -515,18 +513,36 @@ class RunningMesh implements Mesh {
     if (peer.role === 'agent' && isOfType(document, 'progress')) return this.#onDirectProgress(peer, document, bytes)
     if (peer.role === 'agent' && isOfType(document, 'posts')) return this.posts.receive(peer, document, bytes)
     const checked = checkMessage(document)
-    if (!checked.ok) this.#peers.refuse(peer.peerId, 'malformed', 'a message of the protocol', checked.fault, bytes)
+    if (!checked.ok)
+      this.#peers.receiver.refuse(peer.peerId, 'malformed', 'a message of the protocol', checked.fault, bytes)
     else if (peer.role === 'agent') this.#take(peer.peerId, peer.incarnation, checked.value, at)
-    else this.#peers.refuse(peer.peerId, 'role', 'agreement messages of agents', `${checked.value.type} of a client`)
+    else
+      this.#peers.receiver.refuse(
+        peer.peerId,
+        'role',
+        'agreement messages of agents',
+        `${checked.value.type} of a client`,
+      )
   }
 
   /** Checks progress that an agent has sent directly, with the same limits as by gossip, and reports it. */
   #onDirectProgress({ peerId, incarnation }: PeerInfo, document: unknown, bytes: number): void {
     const checked = checkProgress(document)
     if (!checked.ok || bytes > limits.gossipBytesMax) {
-      this.#peers.refuse(peerId, 'malformed', 'a progress report', checked.ok ? `${bytes} bytes` : checked.fault, bytes)
+      this.#peers.receiver.refuse(
+        peerId,
+        'malformed',
+        'a progress report',
+        checked.ok ? `${bytes} bytes` : checked.fault,
+        bytes,
+      )
     } else if (this.#peers.guardOf(peerId)?.gossip.take() === false) {
-      this.#peers.refuse(peerId, 'rate', `at most ${limits.gossipPerSecond} progress reports per second`, 'more')
+      this.#peers.receiver.refuse(
+        peerId,
+        'rate',
+        `at most ${limits.gossipPerSecond} progress reports per second`,
+        'more',
+      )
     } else this.#onProgress(peerId, incarnation, checked.value.data)
   }
 

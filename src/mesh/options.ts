@@ -7,18 +7,10 @@ import type { MeshOptions } from './types.ts'
 
 /** Throws MeshError if the peer's name, the run ID, or an address in `listen` or `join` is invalid. */
 export function checkOptions(options: MeshOptions): void {
-  if (!namePattern.test(options.name)) {
-    throw new MeshError(
-      'MESH_NAME',
-      `"${options.name}" is not a valid peer name: use letters, digits, ".", "_" and "-", at most 64`,
-    )
-  }
-  if (!namePattern.test(options.runId)) {
-    throw new MeshError(
-      'MESH_RUN_ID',
-      `"${options.runId}" is not a valid run ID: use letters, digits, ".", "_" and "-", at most 64`,
-    )
-  }
+  const rule = 'use letters, digits, ".", "_" and "-", at most 64'
+  const { name, runId } = options
+  if (!namePattern.test(name)) throw new MeshError('MESH_NAME', `"${name}" is not a valid peer name: ${rule}`)
+  if (!namePattern.test(runId)) throw new MeshError('MESH_RUN_ID', `"${runId}" is not a valid run ID: ${rule}`)
   for (const address of [...options.listen, ...options.join]) checkAddress(address)
 }
 

@@ -6,6 +6,7 @@ import { CrowdWatch } from '../crowd.ts'
 import { MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import type { Peers } from '../links/peers.ts'
+import type { PeersParts } from '../links/peers-types.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { MeshEvent, MeshOptions, RefuseReason } from '../types.ts'
 import type { AddressBook, FailedAddress } from './address-book.ts'
@@ -14,11 +15,8 @@ import { Joiner, type Unjoined } from './join.ts'
 import { Multicast } from './multicast.ts'
 import { type Entry, Rendezvous, sealOf } from './rendezvous.ts'
 
-export interface FinderParts {
-  readonly node: Node
-  readonly book: AddressBook
+export interface FinderParts extends PeersParts {
   readonly peers: Peers
-  readonly secret: Uint8Array
   readonly closing: AbortSignal
 }
 

@@ -1,28 +1,26 @@
 /**
- * The other peers of the run. This file joins the parts of this folder and of ../discovery, gives them libp2p's events and a regular look,
- * and sends and receives documents. ../README.md has all states of a peer. This file calls a peer:
- * - linked, if the stream to it is open. A link is one stream in each direction.
- * - up, if both sides have said hello on the link.
- * - present, if it has no link but is known to be there. A message for it opens a link. This only happens in a large run.
- * - tended, if it has had a connection or a dial. The regular look covers only these peers.
- * - near, if it is an agent on this host.
+ * Keeps the links to the other peers of the run, and sends and receives documents on them. Each part has one job:
+ * - `dialer` opens connections, `linking` exchanges the hellos on them, and `paths` moves a link to the best network.
+ * - `directory` and `introductions` spread who is in the run, and `presence` tells all parts when a peer comes or goes.
+ * - `neighbours` and `kept` choose the links that stay open, and `upkeep` replaces the silent ones.
+ * - `outbox` sends, and `receiver` reads.
+ *
+ * This file connects the parts, passes libp2p's events to them, and has them look at their peers regularly. A peer is `up` if it has a
+ * link, and `present` if it is known to be there without one, which only happens in a large run. peer-record.ts has all states.
  */
 
 import { setMaxListeners } from 'node:events'
-import type { Connection, Stream } from '@libp2p/interface'
 import { steadyNow } from '../../shared/system/clock.ts'
-import { hostOf } from '../discovery/addresses.ts'
 import { Dialer } from '../discovery/dialer.ts'
 import { Directory } from '../discovery/directory.ts'
 import { type Acquaintance, Introductions } from '../discovery/introductions.ts'
 import { Whereabouts } from '../discovery/whereabouts.ts'
 import { limits, protocols } from '../limits.ts'
 import { Outbox } from '../messages/outbox.ts'
-import { alive, areYouThere, checkNote, type Identity, isNote, isOfType, wireVersion } from '../messages/wire.ts'
+import { type Identity, isOfType, wireVersion } from '../messages/wire.ts'
 import { echoKey, runEchoKey } from '../transport/echo.ts'
-import type { PathTrial, PeerInfo, RefuseReason } from '../types.ts'
+import type { PathTrial, PeerInfo } from '../types.ts'
 import type { Guard } from './guard.ts'
-import { Inbound } from './inbound.ts'
 import { KeptLinks } from './kept-links.ts'
 import { Linking } from './linking.ts'
 import { Neighbours } from './neighbours.ts'
@@ -31,7 +29,7 @@ import type { PeerRecord } from './peer-record.ts'
 import { Records } from './peer-records.ts'
 import type { PeersEvents, PeersParts, SelfInfo, Shared } from './peers-types.ts'
 import { Presence } from './presence.ts'
-import { Renewal } from './renewal.ts'
+import { Receiver } from './receiver.ts'
 import { Upkeep } from './upkeep.ts'
 
 export class Peers {
@@ -43,26 +41,17 @@ export class Peers {
   readonly dialer: Dialer
   readonly directory: Directory
   readonly neighbours: Neighbours
-  /** Decides which links stay open, and ends the unused ones. */
   readonly kept: KeptLinks
-  /** The members and newcomers of this peer's group. */
-  fellows: ReadonlySet<string> = new Set()
-
+  readonly upkeep: Upkeep
+  readonly receiver: Receiver
   readonly #shared: Shared
   readonly #introductions: Introductions
-  /** Changes the state of a peer, and tells the parts that depend on it. */
   readonly #presence: Presence
-  /** Makes links: opens the streams, and exchanges the hellos. */
   readonly #linking: Linking
   readonly #paths: Paths
-  /** Replaces a connection on which a peer no longer answers. */
-  readonly #renewal: Renewal<PeerRecord>
-  /** Checks silent links, and searches for lost peers. */
-  readonly #upkeep: Upkeep
-  readonly #inbounds = new Set<Inbound>()
   readonly #closing = new AbortController()
   #nextLook: NodeJS.Timeout | undefined
-  /** By `steadyNow()`. */
+  /** Until then, by `steadyNow()`, all messages are dropped: see `cut`. */
   #cutUntil = 0
 
   /** A part gets the parts that are made before it, and functions for those that come after it. */
@@ -71,45 +60,38 @@ export class Peers {
     const closing = this.#closing.signal
     setMaxListeners(0, closing)
     this.identity = { wire: wireVersion, ...self }
-    const shared = { ...parts, identity: this.identity, isAgent: self.role === 'agent', records, events, closing }
-    this.#shared = shared
+    this.#shared = { ...parts, identity: this.identity, isAgent: self.role === 'agent', records, events, closing }
 
-    const where = new Whereabouts(parts)
-    const dialer = new Dialer(shared, {
+    // These find peers, and connect to them.
+    this.where = new Whereabouts(parts)
+    this.dialer = new Dialer(this.#shared, {
       greet: (record) => this.#linking.greet(record),
       onFailed: (record) => this.#loseIfPresent(record),
       call: (record) => this.kept.call(record),
     })
-    const directory = new Directory(shared, dialer, {
+    this.directory = new Directory(this.#shared, this.dialer, {
       onPresent: (record, info, teller) => this.#presence.present(record, info, teller),
       onLost: (record, teller) => this.#presence.gone(record, teller),
     })
-    const introductions = new Introductions({
+    this.#introductions = new Introductions({
       agents: () => records.agents().flatMap(({ info }) => info ?? []),
       introduce: (to, introduction) => outbox.tell(records.of(to), introduction),
-      slowness: () => directory.slowness(),
+      slowness: () => this.directory.slowness(),
     })
-    const neighbours = new Neighbours({ ...shared, dialer, directory, introductions, outbox })
-    const all = { ...shared, where, dialer, directory, introductions, outbox, neighbours }
-    this.where = where
-    this.dialer = dialer
-    this.directory = directory
-    this.#introductions = introductions
-    this.neighbours = neighbours
 
-    this.kept = new KeptLinks(all, (record) => this.#presence.unlinked(record))
-    this.#presence = new Presence({ ...all, kept: this.kept })
+    // These choose the links that stay open.
+    const { where, dialer, directory } = this
+    const base = { ...this.#shared, where, dialer, directory, introductions: this.#introductions, outbox }
+    this.neighbours = new Neighbours(base)
+    this.kept = new KeptLinks({ ...base, neighbours: this.neighbours }, (record) => this.#presence.unlinked(record))
+
+    // These make the links, keep them healthy, and read from them.
+    const all = { ...base, neighbours: this.neighbours, kept: this.kept }
+    this.#presence = new Presence(all)
     this.#linking = new Linking({ ...all, presence: this.#presence })
     this.#paths = new Paths({ ...all, linking: this.#linking })
-    this.#renewal = new Renewal<PeerRecord>({
-      ask: (record) => outbox.tell(record, areYouThere),
-      slowness: () => Math.max(directory.slowness(), events.slowness()),
-      connectAgain: (record) => dialer.connectAgain(record),
-      link: (record, connection) => this.#replaceDead(record, connection),
-      hangUp: (record, why) => dialer.hangUp(record, why),
-      onBadLine: ({ info }, dropouts) => info && events.onBadLine(info, dropouts),
-    })
-    this.#upkeep = new Upkeep({ ...all, renewal: this.#renewal })
+    this.upkeep = new Upkeep({ ...all, linking: this.#linking })
+    this.receiver = new Receiver({ ...all, linking: this.#linking, paths: this.#paths, isCut: () => this.isCut() })
 
     parts.gate.open({
       echoKeys: [echoKey(parts.secret, parts.node.peerId.toString()), runEchoKey(parts.secret, self.run)],
@@ -122,7 +104,7 @@ export class Peers {
   /** Starts to accept streams, to follow the connections, and to look at all peers regularly. */
   async open(): Promise<void> {
     const { node, gate, records } = this.#shared
-    await node.handle(protocols.peer, (stream, connection) => this.#onInbound(stream, connection), {
+    await node.handle(protocols.peer, (stream, connection) => this.receiver.read(stream, connection), {
       maxInboundStreams: 8,
       maxOutboundStreams: 8,
     })
@@ -134,9 +116,9 @@ export class Peers {
     node.addEventListener('connection:open', ({ detail }) => {
       gate.onConnection(detail, node.getConnections(detail.remotePeer).length)
       const record = records.ofConnected(detail.remotePeer)
-      // The hello may be too large to arrive.
+      // On a path that loses large packets, the hello may never arrive. So the path is tried at once.
       if (detail.direction === 'outbound') void this.#paths.check(record, detail)
-      // Its last connection may still be closing.
+      // libp2p reports no `peer:connect` if the peer's last connection is still closing.
       if (record.isPresent) void this.#linking.greet(record)
     })
     node.addEventListener('connection:close', ({ detail }) => gate.onClosed(detail))
@@ -146,7 +128,7 @@ export class Peers {
   close(): void {
     this.#closing.abort()
     clearTimeout(this.#nextLook)
-    this.#renewal.close()
+    this.upkeep.close()
     this.#introductions.close()
     this.neighbours.close()
   }
@@ -160,12 +142,14 @@ export class Peers {
     this.#nextLook = setTimeout(() => this.#look(), limits.lookMs * this.directory.slowness()).unref()
   }
 
+  /** Has each part look at the `tended` peers, which are those that have had a connection or a dial. */
   #look(): void {
     const { gate, records, events } = this.#shared
     this.#lookSoon()
-    for (const record of records.tended()) this.#upkeep.look(record)
-    for (const inbound of this.#inbounds) inbound.look()
+    for (const record of records.tended()) this.upkeep.look(record)
+    this.receiver.look()
 
+    // The steps above may have ended links, so the list is made again.
     const tended = records.tended()
     // If one of two connections closes while a link is opened on it, no event reports that the link is missing.
     for (const record of tended) void this.#linking.greet(record)
@@ -173,9 +157,9 @@ export class Peers {
     this.neighbours.choose()
     events.onLook()
     this.kept.look(tended)
+    // The gate closes connections that bring no hello, except those of known peers and of this host, which may lack CPU time.
     gate.look((peer) => {
       const record = records.get(peer)
-      // A process of this host may lack CPU time.
       return record?.info !== undefined || record?.isNear === true
     })
   }
@@ -222,7 +206,7 @@ export class Peers {
     if (record.isPresent) this.#presence.gone(record)
   }
 
-  /** Drops all messages for this time. Notes about the links still pass, so that no link closes. */
+  /** For `--cut`: drops all messages for this time. Notes about the links still pass, so that no link closes. */
   cut(ms: number): void {
     this.#cutUntil = Math.max(this.#cutUntil, steadyNow() + ms)
   }
@@ -248,80 +232,5 @@ export class Peers {
     const record = this.records.get(peer)
     if (record?.isPresent) this.dialer.dialSoon(record, true)
     return record?.link?.open ? record.link.backlog : Number.POSITIVE_INFINITY
-  }
-
-  /** Replaces the peer's connection if no answer comes soon. Call it after a message that the peer answers at once. */
-  expectAnswer(peer: string): void {
-    const record = this.records.get(peer)
-    if (record?.isUp && !this.#upkeep.maySleep(record)) this.#renewal.onAsked(record)
-  }
-
-  /** If only another network reaches the peer, the other links may be dead too. Most of them are too quiet to show it soon. */
-  async #replaceDead(record: PeerRecord, connection: Connection): Promise<void> {
-    const oldHost = hostOf(record.linkedOver?.remoteAddr.toString() ?? '')
-    await this.#linking.move(record, connection)
-    if (oldHost === hostOf(connection.remoteAddr.toString())) return
-
-    for (const { peer, isNear } of this.records.all()) if (!isNear) this.expectAnswer(peer)
-  }
-
-  /** Reads a stream that a peer has opened. */
-  #onInbound(stream: Stream, connection: Connection): void {
-    const record = this.records.ofConnected(connection.remotePeer)
-    const inbound: Inbound = new Inbound(stream, record.guard, {
-      onHello: (document) => {
-        const bytesMax = this.#linking.onHello(record, connection, inbound, document)
-        if (bytesMax > 0) void this.#paths.check(record, connection)
-        return bytesMax
-      },
-      onDocument: (document, at, bytes) => {
-        if (record.inbound !== inbound || record.info === undefined) return
-        if (isNote(document)) this.#onNote(record, document, bytes)
-        else if (isOfType(document, areYouThere.type)) this.outbox.tell(record, alive)
-        else if (!this.isCut()) this.#shared.events.onFrame(record.info, document, at, bytes)
-      },
-      onBytes: () => {
-        record.tending.heard = true
-        record.answers.heard()
-      },
-      onRead: (held, at) => this.#paths.onRead(record, inbound, held, at),
-      isNear: () => record.isNear,
-      isFellow: () => this.fellows.has(record.peer),
-      heldByAll: () => [...this.#inbounds].reduce((sum, { held }) => sum + held, 0),
-      onRefused: (reason, expected, got, bytes) => this.refuse(record.peer, reason, expected, got, bytes),
-      onEnd: () => {
-        this.#inbounds.delete(inbound)
-        this.#linking.onInboundEnded(record, inbound)
-      },
-    })
-    this.#inbounds.add(inbound)
-  }
-
-  /** Checks a note about the mesh itself, and gives it to the part that it concerns. */
-  #onNote(record: PeerRecord, document: unknown, bytes: number): void {
-    const checked = checkNote(document)
-    if (!checked.ok) return this.refuse(record.peer, 'malformed', 'a note about the mesh', checked.fault, bytes)
-
-    const note = checked.value
-    if (note.type === 'neighbour') return this.neighbours.onChosenBy(record, note.known)
-    if (note.type === 'no_neighbour') return this.neighbours.onDroppedBy(record)
-    if (record.info?.role !== 'agent')
-      return this.refuse(record.peer, 'role', `${note.type} by agents`, 'one by a client')
-
-    if (note.type === 'spare') this.kept.onSpare(record)
-    else if (note.type === 'parting') void this.kept.onParting(record)
-    else if (note.type === 'call') this.kept.onCall(record, note.peer)
-    else if (note.type === 'call_back') this.kept.onCallBack(note.peer)
-    else {
-      const fault = this.directory.hear(record.peer, note)
-      if (fault !== undefined) this.refuse(record.peer, 'malformed', 'an introduction', fault, bytes)
-    }
-  }
-
-  /** Counts a refused message of `bytes` against its sender, and disconnects the sender after too many. */
-  refuse(peer: string, reason: RefuseReason, expected: string, got: string, bytes = 0): void {
-    this.#shared.events.onRefused(reason, peer, expected, got)
-    const record = this.records.get(peer)
-    if (record?.guard.refuse(bytes)) this.dialer.hangUp(record, 'too many refusals')
   }
 }

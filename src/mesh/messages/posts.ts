@@ -20,7 +20,10 @@ class Queue {
   readonly bytes = new Budget(limits.bytesPerSecond / 4, 2 * limits.postCharsMax)
 }
 
-type Links = Pick<Peers, 'send' | 'backlogOf' | 'guardOf' | 'refuse'> & { readonly kept: Pick<Peers['kept'], 'keep'> }
+interface Links extends Pick<Peers, 'send' | 'backlogOf' | 'guardOf'> {
+  readonly kept: Pick<Peers['kept'], 'keep'>
+  readonly receiver: Pick<Peers['receiver'], 'refuse'>
+}
 
 /** Sends and receives texts between agents, with a bounded queue and a rate limit for each receiver. */
 export class PostOffice implements Posts {
@@ -62,7 +65,7 @@ export class PostOffice implements Posts {
 
   receive({ peerId }: PeerInfo, document: unknown, bytes: number): void {
     const checked = checkPosts(document)
-    if (!checked.ok) return this.#links.refuse(peerId, 'malformed', 'posts', checked.fault, bytes)
+    if (!checked.ok) return this.#links.receiver.refuse(peerId, 'malformed', 'posts', checked.fault, bytes)
     // Posts have a budget of their own, so that those of a long suspension don't crowd out the agreement.
     const guard = this.#links.guardOf(peerId)
     if (guard?.posts.take()) guard.messages.take(-1)

@@ -12,7 +12,7 @@ function open() {
     kept: { keep: () => {} },
     backlogOf: () => link.backlog,
     guardOf: () => link.guard,
-    refuse: (_: string, reason: string) => void link.refused.push(reason),
+    receiver: { refuse: (_: string, reason: string) => void link.refused.push(reason) },
     send: (_: string, document: unknown) => {
       link.frames++
       office.receive(b, document, 0)
