@@ -1,32 +1,27 @@
 /**
- * Arms the stages of one plan on this agent. It is created when the plan is proposed, and doesn't touch storage or write files before the
- * plan starts. plan-course.ts follows the decisions, own-parts.ts makes this agent's work from them, and open-plan.ts creates the engine.
+ * Arms the stages of one plan on this agent: it turns the decisions so far into this agent's work, and has the engine get that work ready.
+ * It is created when the plan is proposed, and doesn't touch storage or write files before the plan starts.
  *
- * Every agent calls `ready` before it accepts the plan, `logOperations` at the start, and then `note` for each decision and `noteChange` for
- * each change of members. The way to its first load differs:
- * - Fresh: the constructor arms stage 1, and `ready` waits for that.
- * - Returned (it joins a running plan): `ready` arms a stage for practice. `note` collects decisions in `#missed`. At the admission, `enter`
- *   gives them to the engine. `loadAfterMs` and `arm` wait for that (`#recalled`).
- * - Resumed: the constructor collects the decisions of earlier attempts in `#missed`. `resumeIn(1)` calls `enter`, checks the storage, and
- *   fills `#restoreSteps`. That call and later ones run the steps. `arm` waits for the last call (`#resumed`).
+ * The agent calls `ready` before it accepts the plan, `logOperations` at the start, `note` for each decision, and `arm` for each stage.
+ * A process that joins a running plan or resumes one must first learn what it has missed. catch-up.ts does that, and `arm` waits for it.
  */
 
-import { type Decision, isFinal, type Member, type Output, type PeerId, type ReleaseDecision } from '../barrier/mod.ts'
-import { hold, idle, Lease, type LogFile, runAtOnce, withCommands } from '../io/mod.ts'
+import type { Decision, Member, PeerId, ReleaseDecision } from '../barrier/mod.ts'
+import { hold, idle, Lease, type LogFile, runAtOnce } from '../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage } from '../plan/mod.ts'
 import type { PlannedCommand } from '../plan/types.ts'
-import { attemptsBefore, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
-import { withCauses } from '../work/results/causes.ts'
+import { attemptsBefore, firstSequenceOf, inWholeRun, pastOf } from '../results/mod.ts'
+import { orElse } from '../shared/io-errors.ts'
 import type { Action } from '../work/timed-command.ts'
-import type { ArmedStage, Engine, RestoreStep, Run, StageContext, StageResult } from '../work/types.ts'
+import type { ArmedStage, Engine, StageResult } from '../work/types.ts'
+import { CatchUp } from './catch-up.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { planOfSpec } from './control/submitted-plan.ts'
 import { makeUpContext, makeUpRun } from './make-up.ts'
 import { type NodeRules, type OpenPlan, openPlan } from './open-plan.ts'
-import type { OwnPart, Participant } from './own-parts.ts'
-import { bufferedLoads } from './path-target.ts'
-import { type Beginning, PlanCourse } from './plan-course.ts'
-import { checkVersionOfRun, failIfOtherVersion } from './same-version.ts'
+import type { Participant } from './own-parts.ts'
+import { PlanCourse, type RunStage } from './plan-course.ts'
+import { type StageOwner, withLastCount, withPlanRules } from './plan-rules.ts'
 import { withTimeLimit } from './time-limit.ts'
 
 export interface AgentRuntimeOptions extends NodeRules, Pick<Participant, 'runId' | 'start' | 'sharesHost'> {
@@ -42,8 +37,6 @@ export interface AgentRuntimeOptions extends NodeRules, Pick<Participant, 'runId
   readonly wires: Wires
 }
 
-type RunStage = Extract<Output, { type: 'run_stage' }>
-
 export class AgentRuntime {
   readonly start: Participant['start']
   /** This agent's name on the roster. It differs from the peer's own name if another peer has the same. */
@@ -58,53 +51,47 @@ export class AgentRuntime {
   readonly course: PlanCourse
   readonly channelEnd: ChannelEnd
   readonly lease: Lease = new Lease()
-  readonly #options: AgentRuntimeOptions
+  readonly catchUp: CatchUp
+  readonly #self: StageOwner
+  /** Resolves at the start of the plan, when there is a result folder. */
   readonly #logFile = Promise.withResolvers<LogFile>()
+  /** The engine, and this agent's parts of the plan. Rejects if this agent can't run the plan. */
   readonly #open: Promise<OpenPlan>
   /** The stage that was armed last. `key` has all that its arming depends on: if that changes, the stage is armed again. */
   #armed: { readonly key: string; readonly stage: Promise<ArmedStage> } | undefined
   /** The last make-up that this agent has helped in. It takes the place of its stage. */
   #makeUp: { readonly sequence: number; readonly stage: Promise<ArmedStage> } | undefined
-  /** The decisions since the start of the run, if this process has to catch up on them: see `enter`. */
-  readonly #missed: Beginning[] = []
-  /** True in a returned or resumed agent, until `enter`. */
-  #isCatchingUp: boolean
-  /** The outcomes of `enter` and of the last `resumeIn`. A stage is only armed after both, and fails if they have. */
-  #recalled: Promise<void> = Promise.resolve()
-  #resumed: Promise<void> = Promise.resolve()
-  /** The steps that `resumeIn` still has to run. */
-  #restoreSteps: RestoreStep[] = []
 
   constructor(options: AgentRuntimeOptions) {
     const { self, start } = options
     const member = start.members.find(({ peer }) => peer === self.peer)
-    this.#options = options
     this.start = start
     this.agent = member?.name ?? self.name
     this.isReturned = options.wasMember || member === undefined
     this.isResumed = attemptsBefore(start.spec).length > 0
     this.firstSequence = firstSequenceOf(start.spec)
     this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
-    this.#isCatchingUp = this.isReturned || this.isResumed
-
-    const reading = Promise.withResolvers<Plan>()
-    try {
-      this.plan = planOfSpec(start.spec)
-      reading.resolve(this.plan)
-    } catch (error) {
-      reading.reject(error)
-    }
+    this.plan = orElse(() => planOfSpec(start.spec), undefined)
     this.course = new PlanCourse(start, this.plan)
-    // The engine needs the steps and members of the earlier attempts.
-    const past = this.firstSequence > 1 ? inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }) : []
-    for (const { decision } of past) this.#note(decision)
 
     const { agent, course, isReturned, lease } = this
     const logFile: LogFile = async (name) => await (await this.#logFile.promise)(name)
     const opening = { ...options, agent, course, isReturned, lease, logFile, channel: this.channelEnd.channel }
-    this.#open = reading.promise.then((plan) => openPlan(plan, opening))
+    this.#self = opening
+    // Reading an unreadable plan again throws the reason.
+    this.#open = Promise.try(() => this.plan ?? planOfSpec(start.spec)).then((plan) => openPlan(plan, opening))
     this.#open.catch(() => {})
-    if (!this.#isCatchingUp) void this.armAhead(1, start.members)
+
+    const isBehind = this.isReturned || this.isResumed
+    this.catchUp = new CatchUp(opening, this.#open, isBehind)
+    if (this.firstSequence > 1) this.#noteEarlierAttempts()
+    if (!isBehind) void this.armAhead(1, start.members)
+  }
+
+  /** Records the decisions of the earlier attempts, which the start of a resumed plan carries. */
+  #noteEarlierAttempts(): void {
+    const decided = { decision: this.start, unilateral: false, waitedMs: 0 }
+    for (const { decision } of inWholeRun(this.start, decided)) this.#record(decision)
   }
 
   /**
@@ -136,7 +123,7 @@ export class AgentRuntime {
 
   /** Whether the agents wait for each other between the arming and the load. All of them get the same answer. */
   waitsUntilArmed(sequence: number): boolean {
-    // No barrier follows the restoring then.
+    // A resumed plan restores its storage in stage 1, and no load may begin before all agents have done that.
     if (sequence === 1 && this.isResumed) return true
     return this.planned(sequence)?.waitsUntilArmed === true && this.course.reasonToSkip(sequence) === undefined
   }
@@ -154,15 +141,13 @@ export class AgentRuntime {
   /** Records what a decision says about members, results and the steps to come. Call it for each decision, before the next stage runs. */
   note(decision: Decision): void {
     if (decision.kind === 'start') this.channelEnd.inherit(pastOf(decision.spec).states)
-    if (this.firstSequence === 1 || decision.sequence >= this.firstSequence) this.#note(decision)
+    const isOfEarlierAttempt = this.firstSequence > 1 && decision.sequence < this.firstSequence
+    if (!isOfEarlierAttempt) this.#record(decision)
   }
 
-  #note(decision: Decision): void {
+  #record(decision: Decision): void {
     this.channelEnd.note(decision)
-    if (decision.kind === 'abort') return
-
-    const beginning = this.course.note(decision)
-    if (this.#isCatchingUp) this.#missed.push(beginning)
+    if (decision.kind !== 'abort') this.catchUp.note(this.course.note(decision))
   }
 
   /** Call it for each change of members. */
@@ -171,58 +156,14 @@ export class AgentRuntime {
     this.course.noteChange(change)
   }
 
-  /**
-   * Tells the engine about the stages that this process has missed. Call it when the process is admitted. Unless it `mayWork`, the running
-   * stage counts as missed too.
-   */
-  enter(mayWork: boolean): void {
-    const missed = this.#missed.splice(0)
-    const released = missed.flatMap((one) => (one.kind === 'release' ? one.reports : []))
-    const reports = [...released, ...this.course.keptReports].filter(isFinal)
-    this.#isCatchingUp = false
-    this.#recalled = this.#open.then(({ parts, engine }) =>
-      engine.recall(parts.pastStages(mayWork ? missed.slice(0, -1) : missed, reports, this.#options.offsetMs())),
-    )
-    this.#recalled.catch(() => {})
-  }
-
   /** For the stage in which this process is admitted: how long after its start the load began, ms. Infinite if it hasn't yet. */
   async loadAfterMs(sequence: number, members: readonly Member[]): Promise<number> {
     if (this.course.reasonToSkip(sequence) !== undefined) return 0
 
     const { parts, engine } = await this.#open
-    await this.#recalled
+    await this.catchUp.recalled()
     const { work, context } = parts.partIn(sequence, members, this.course.incarnations)
     return await engine.loadAfterMs(work, context)
-  }
-
-  /**
-   * Does the next step of checking and restoring the storage for a resumed plan. Throws if the plan can't go on, and so does the next `arm`.
-   *
-   * The stages before `firstSequence` have no work left, so each runs one step. Their barriers make all agents check before one deletes, and
-   * delete before one writes. If `firstSequence` is 4, stage 1 checks, stage 2 deletes, and stage 3 prepares objects again. With fewer
-   * stages, the last call runs all remaining steps: if `firstSequence` is 1 or 2, stage 1 runs all three.
-   */
-  resumeIn(sequence: number, signal: AbortSignal): Promise<void> {
-    const perform = async (): Promise<void> => {
-      if (sequence === 1) this.#restoreSteps = await this.#checkResumed(signal)
-      else await this.#restoreSteps.shift()?.(signal)
-
-      const isLastCall = sequence + 1 >= this.firstSequence
-      if (!isLastCall) return
-      for (const step of this.#restoreSteps.splice(0)) await step(signal)
-    }
-    this.#resumed = perform()
-    return this.#resumed
-  }
-
-  /** Checks that this version and the storage can continue the plan, and returns the steps that restore the storage. */
-  async #checkResumed(signal: AbortSignal): Promise<RestoreStep[]> {
-    checkVersionOfRun(noteOf(this.start.spec)?.origin.version)
-    this.enter(true)
-    const { parts, engine } = await this.#open
-    await this.#recalled
-    return await engine.checkResumed(parts.resumption(), parts.partIn(this.firstSequence).context, signal)
   }
 
   /**
@@ -235,7 +176,7 @@ export class AgentRuntime {
     if (commands === undefined) return []
 
     this.course.steps.noteMembers(sequence, members.length)
-    await this.#resumed
+    await this.catchUp.restored()
     return this.course.reasonToSkip(sequence) === undefined ? commands : []
   }
 
@@ -251,7 +192,8 @@ export class AgentRuntime {
    * rejects: the stage reports its errors when it runs.
    */
   async armAhead(sequence: number, members: readonly Member[]): Promise<void> {
-    await (this.planned(sequence)?.before === undefined ? this.arm(sequence, members) : this.#open).catch(() => {})
+    const hasCommandsBefore = this.planned(sequence)?.before !== undefined
+    await (hasCommandsBefore ? this.#open : this.arm(sequence, members)).catch(() => {})
   }
 
   /**
@@ -267,48 +209,23 @@ export class AgentRuntime {
     if (course.turns.agentIn(sequence) === null)
       return Promise.reject(new Error('The agent of this step is not chosen'))
 
-    const incarnations = (lateByMs === undefined && course.incarnationsAt(sequence)) || course.incarnations
+    // A late process works with the processes that are members now, and any other with those that began the stage.
+    const atStageStart = lateByMs === undefined ? course.incarnationsAt(sequence) : undefined
+    const incarnations = atStageStart ?? course.incarnations
     const names = course.inOrder(members).map(({ name }) => name)
     const key = JSON.stringify([sequence, names, course.unfinishedBefore(sequence), incarnations, lateByMs])
     if (this.#armed?.key === key) return this.#armed.stage
 
     const stage = this.#open.then(async (open) => {
-      await this.#resumed
-      await this.#recalled
+      await this.catchUp.restored()
+      await this.catchUp.recalled()
       const part = open.parts.partIn(sequence, members, incarnations)
       const context = lateByMs === undefined ? part.context : { ...part.context, lateByMs }
-      return this.#withPlanRules(await open.engine.arm(part.work, context), { ...part, context }, open)
+      return withPlanRules(await open.engine.arm(part.work, context), { ...part, context }, open, this.#self)
     })
     stage.catch(() => {})
     this.#armed = { key, stage }
     return stage
-  }
-
-  /** Adds what the plan asks for around the engine's work: commands, the time limit, the last count, and the check of the version. */
-  #withPlanRules(armed: ArmedStage, part: OwnPart, open: OpenPlan): ArmedStage {
-    const { planned, work, context } = part
-    const { units, containment } = open
-    // With `rejoin`, the restart of an agent is a fault that the user has asked for.
-    const restarts = planned.spec.barrier.rejoinMs !== undefined && { hasFaults: () => this.#hasRestartSince(context) }
-    const buffered = bufferedLoads(work, context, units)
-    const load: Run = async (options) => withCauses(await armed.run({ ...restarts, ...options }), buffered)
-
-    const { during = [] } = planned
-    const commands = during.filter(({ on }) => on === this.agent)
-    const timed = during.length > 0 ? withCommands(load, commands, { context, containment }) : load
-    const limited = withTimeLimit({ ...armed, run: timed }, planned.timeoutMs, this.lease)
-
-    const { leader, ballot } = this.start
-    const run: Run = async (options) => {
-      const result = await withLastCount(await limited.run(options), part, open, options.signal)
-      return planned.validates ? failIfOtherVersion(result, leader, this.#options.versionOf(ballot.peer)) : result
-    }
-    return { ...limited, run }
-  }
-
-  #hasRestartSince({ lateByMs, incarnations }: StageContext): boolean {
-    const counts = Object.entries(this.course.incarnations)
-    return lateByMs !== undefined || counts.some(([name, count]) => count !== incarnations?.[name])
   }
 
   /** Returns a stage that is left out. If it is the plan's last, it still counts the puts. */
@@ -349,16 +266,4 @@ export class AgentRuntime {
     const open = await this.#open.catch(() => null)
     await open?.engine.close(onRelease)
   }
-}
-
-/** Adds the count of the puts to the result of the plan's last stage, unless that has failed the run. */
-async function withLastCount(
-  result: StageResult,
-  { planned, work, context }: OwnPart,
-  { parts, engine }: OpenPlan,
-  signal: AbortSignal,
-): Promise<StageResult> {
-  const hasFailedRun = result.status !== 'ok' && !planned.spec.optional
-  if (context.sequence !== parts.plan.stages.length || hasFailedRun) return result
-  return await engine.countPuts(work, context, result, signal)
 }

@@ -1,5 +1,3 @@
-/** Keeps a node with `--once` alive for a submitter that is cut off at the end of its plan. It could get the results nowhere else. */
-
 import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits } from '../barrier/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
@@ -27,10 +25,9 @@ export async function untilClientsLeft(
 
   const message =
     'The command that follows the plan may be cut off. This node waits up to a minute to give it the results'
-  const telling = setTimeout(() => log({ event: 'node.warning', code: 'CLIENT_AWAITED', message }), TELL_AFTER_MS)
+  using _telling = setTimeout(() => log({ event: 'node.warning', code: 'CLIENT_AWAITED', message }), TELL_AFTER_MS)
 
   const until = performance.now() + barrierLimits.farewellMaxMs
   const isFollowed = (): boolean => mesh.peers().some(({ peerId }) => plan.clients.has(peerId))
   while (performance.now() < until && !stop.aborted && isFollowed()) await sleep(LOOK_MS)
-  clearTimeout(telling)
 }

@@ -14,6 +14,7 @@ import { printable } from '../shared/width.ts'
 import type { LogEvent } from './events.ts'
 
 type LogEventName = LogEvent['event']
+type EventNamed<Name extends LogEventName> = Extract<LogEvent, { event: Name }>
 
 const STDOUT = 1
 
@@ -176,7 +177,7 @@ export function describeEvent(event: LogEvent): string {
     case 'barrier.progress':
       return describeProgress(event)
     case 'barrier.released':
-      return describeReleased(event)
+      return describeRelease(event.sequence === 0 ? { ...event, stage: 'the start' } : event)
     case 'share.taken':
       return `stage ${event.sequence} ${event.stage}: excluded ${event.excluded.join(', ')}; the others finish that share`
     case 'agent.returned':
@@ -185,21 +186,18 @@ export function describeEvent(event: LogEvent): string {
       return `plan ${event.plan} aborted at barrier ${event.sequence}: ${event.reason}`
     case 'message.rejected':
       return describeRejected(event)
-    case 'run.finished':
-      return `plan ${event.plan} ${event.status}${event.unilateral ? ' (alone, without a quorum)' : ''}${
-        event.reason === '' ? '' : `: ${event.reason}`
-      }${event.results === '' ? '' : `; results in ${event.results}`}`
+    case 'run.finished': {
+      const alone = event.unilateral ? ' (alone, without a quorum)' : ''
+      const why = event.reason && `: ${event.reason}`
+      const results = event.results && `; results in ${event.results}`
+      return `plan ${event.plan} ${event.status}${alone}${why}${results}`
+    }
   }
 }
 
 /** `join` and `handshake` are about connections, and not about messages. */
-function describeRejected({
-  reason,
-  from,
-  expected,
-  got,
-  problem,
-}: Extract<LogEvent, { event: 'message.rejected' }>): string {
+function describeRejected(event: EventNamed<'message.rejected'>): string {
+  const { reason, from, expected, got, problem } = event
   if (reason === 'join') {
     const advice = problem === 'handshake' ? '. Check the port, and that all nodes have the same --secret-file' : ''
     return `cannot join ${shortAddress(from)} yet (${got})${advice}`
@@ -211,20 +209,16 @@ function describeRejected({
   return `rejected a message from ${from}: ${reason} (expected ${expected}, got ${got})`
 }
 
-function describeFinished(event: Extract<LogEvent, { event: 'stage.finished' }>): string {
+function describeFinished(event: EventNamed<'stage.finished'>): string {
   const figures = `${formatCount(event.ops)} ops, ${formatBytes(event.bytes)}, ${formatSeconds(event.seconds)}`
   const errors = event.errors === 0 ? '' : `, ${formatCount(event.errors)} errors`
   if (event.status === 'ok') return `stage ${event.sequence} ${event.stage} done: ${figures}${errors}`
   return `stage ${event.sequence} ${event.stage} FAILED: ${event.reason ?? 'unknown reason'} (${figures}${errors})`
 }
 
-function describeProgress(event: Extract<LogEvent, { event: 'barrier.progress' }>): string {
+function describeProgress(event: EventNamed<'barrier.progress'>): string {
   const parts = [describeOpenBarrier(event)]
   if (event.awaited !== undefined) parts.push(`waiting for ${someOf(event.awaited)} to come back`)
   if (event.silent !== undefined) parts.push(`no answer from ${someOf(event.silent)}`)
   return parts.join('; ')
-}
-
-function describeReleased(event: Extract<LogEvent, { event: 'barrier.released' }>): string {
-  return describeRelease(event.sequence === 0 ? { ...event, stage: 'the start' } : event)
 }

@@ -43,7 +43,7 @@ class MeshLogger {
   /** The names that agents have had. Only for these is the list of all peers worth reading. */
   readonly #taken = new Set<string>()
   #stages: readonly StageSpec[] = []
-  /** As logged last. */
+  /** The last `barrier.progress` that was logged, as JSON. */
   #progress = ''
   #leaderless: NodeJS.Timeout | undefined
   #rejectedSecond = 0
@@ -59,7 +59,11 @@ class MeshLogger {
   take(event: MeshEvent): void {
     switch (event.type) {
       case 'listening':
-        return this.#listening(event.addrs)
+        return this.#log({
+          event: 'node.listening',
+          addrs: event.addrs,
+          ...(this.#http !== null && { http: this.#http }),
+        })
       case 'peer_joined':
         if (event.peer.role === 'client') return
         return this.#joined(event.peer)
@@ -106,11 +110,10 @@ class MeshLogger {
         const { code, message } = describeFailure(event.error)
         return this.#log({ event: 'node.warning', code, message })
       }
-      default:
-        return
     }
   }
 
+  /** Logs the leader's summary of the open barrier, if it has changed. */
   #progressed({ plan, sequence, ready, waiting, failed, dead, awaited = [], silent = [] }: ReadinessDigest): void {
     const policy = this.#stages[sequence - 1]?.barrier.policy
     if (policy === undefined) return
@@ -168,10 +171,6 @@ class MeshLogger {
     this.#log({ event: 'node.warning', code: 'NAME_TAKEN', message })
   }
 
-  #listening(addrs: readonly string[]): void {
-    this.#log({ event: 'node.listening', addrs, ...(this.#http === null ? {} : { http: this.#http }) })
-  }
-
   #decided(decision: Decision, unilateral: boolean, waitedMs: number): void {
     const { sequence, leader } = decision
     const common = { plan: decision.plan.number, sequence, term: decision.ballot.term, leader }
@@ -200,13 +199,9 @@ class MeshLogger {
     })
   }
 
-  #rejected({
-    reason,
-    from,
-    expected,
-    got,
-    problem,
-  }: Omit<Extract<LogEvent, { event: 'message.rejected' }>, 'event'>): void {
+  /** Logs a rejected message, up to a limit for each second. */
+  #rejected(event: Omit<Extract<LogEvent, { event: 'message.rejected' }>, 'event'>): void {
+    const { reason, from, expected, got, problem } = event
     const second = Math.floor(performance.now() / 1000)
     if (second !== this.#rejectedSecond) {
       const hidden = this.#rejectedCount - REJECTED_PER_SECOND_MAX
@@ -219,14 +214,8 @@ class MeshLogger {
     }
     this.#rejectedCount += 1
     if (this.#rejectedCount > REJECTED_PER_SECOND_MAX) return
-    this.#log({
-      event: 'message.rejected',
-      reason,
-      from: this.#names.get(from) ?? from,
-      expected,
-      got,
-      ...(problem && { problem }),
-    })
+    const sender = this.#names.get(from) ?? from
+    this.#log({ event: 'message.rejected', reason, from: sender, expected, got, ...(problem && { problem }) })
   }
 
   #stage(sequence: number): string {

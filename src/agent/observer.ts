@@ -4,6 +4,7 @@ import type { PlanRef, StageReport } from '../barrier/mod.ts'
 import type { Outline } from '../criteria/mod.ts'
 import type { MeshEvent } from '../mesh/mod.ts'
 import type { Editions } from '../results/mod.ts'
+import { describeFailure } from '../shared/system/failure.ts'
 import type { Post } from '../work/channel/topic.ts'
 import type { AgentProgress } from './control/feed.ts'
 import type { LogEvent } from './events.ts'
@@ -47,6 +48,12 @@ export class Observers implements Required<Observer> {
   readonly editions = this.#toAll((one) => one.editions)
   readonly undelivered = this.#toAll((one) => one.undelivered)
   readonly planFinished = this.#toAll((one) => one.planFinished)
+
+  /** Logs an error as a `node.warning` event, with `what` in front of its message. */
+  warn(what: string, error: unknown): void {
+    const { code, message } = describeFailure(error)
+    this.log({ event: 'node.warning', code, message: `${what}: ${message}` })
+  }
 
   #toAll<Args extends unknown[]>(
     methodOf: (one: Observer) => ((...args: Args) => void) | undefined,

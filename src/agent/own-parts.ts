@@ -156,18 +156,11 @@ export class OwnParts {
 
     const validated = stages.slice(0, finished).findLast(({ validates }) => validates)
     const whole = validated && (this.partIn(validated.position).work as ValidationWork)
-    const validation =
-      whole === undefined
-        ? null
-        : validationForRest(
-            whole,
-            later.map(({ work }) => work),
-          )
+    const works = later.map(({ work }) => work)
+    const validation = whole === undefined ? null : validationForRest(whole, works)
 
-    const cleanup = (objects as PlanObjects).cleanupFor(
-      agent,
-      start.members.map(({ name }) => name),
-    )
+    const names = start.members.map(({ name }) => name)
+    const cleanup = (objects as PlanObjects).cleanupFor(agent, names)
     return { later, validation, cleanup, ...formerStorageOf(agent, ownAbout().host, pastOf(start.spec)) }
   }
 }

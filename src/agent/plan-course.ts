@@ -1,6 +1,13 @@
 /** What the decisions so far say about the course of a plan: its members, and the steps that come next. All members know the same. */
 
-import { isFinal, type Member, type ReleaseDecision, type StageReport, type StartDecision } from '../barrier/mod.ts'
+import {
+  isFinal,
+  type Member,
+  type Output,
+  type ReleaseDecision,
+  type StageReport,
+  type StartDecision,
+} from '../barrier/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { beginsAttempt } from '../results/mod.ts'
 import { Releases } from './releases.ts'
@@ -16,6 +23,9 @@ export const FIRST_PROCESSES: Incarnations = Object.create(null)
 
 /** A decision that begins a stage. */
 export type Beginning = StartDecision | ReleaseDecision
+
+/** The barrier core's order to run a stage that the members have released. */
+export type RunStage = Extract<Output, { type: 'run_stage' }>
 
 export class PlanCourse {
   readonly steps: StepWatch

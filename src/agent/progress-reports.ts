@@ -6,7 +6,7 @@ import { type Row, sumOfSamples } from '../work/results/rows.ts'
 import { sampleLine } from '../work/results/sample-cells.ts'
 import type { StageProgress } from '../work/types.ts'
 import type { AgentProgress } from './control/feed.ts'
-import { reportSecondsOf } from './control/progress.ts'
+import { reportSecondsOf } from './control/totals.ts'
 
 /** A report goes to every agent. So with more agents than this, its row doesn't tell loads and kinds of operations apart. */
 const LOADS_AGENTS_MAX = 16

@@ -1,13 +1,13 @@
 /** When this agent starts a stage: at the agreed time, when all agents are armed, or in the middle of it if the agent has come back. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Output } from '../barrier/mod.ts'
 import { atEnd, NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import type { StageProgress, StageResult } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
+import type { RunStage } from './plan-course.ts'
 
 /** A start that is further away is computed again this long before it, with the clock offset known by then. */
 const REFINE_AHEAD_MS = 60
@@ -38,7 +38,7 @@ export interface Start {
 
 /** A stage that the members have released. */
 export interface ReleasedStage {
-  readonly event: Extract<Output, { type: 'run_stage' }>
+  readonly event: RunStage
   readonly runtime: AgentRuntime
   readonly mesh: Mesh
   readonly signal: AbortSignal
@@ -68,6 +68,7 @@ export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
   return isOffsetMeasured ? withMiss(stage, announced) : announced
 }
 
+/** Marks a start as missed if it has passed too long ago for this agent to do its whole load. */
 function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Start {
   const crowdedMs = mesh.crowdedMs()
   const lateMs = now() - start.startAt - crowdedMs
@@ -79,7 +80,10 @@ function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Start 
   return { ...start, isMissed: true, excusedMs: crowdedMs + Math.min(BUSY_MS, BUSY_SHARE * loadMs) }
 }
 
-/** The first start is announced early, while the clock offset is still being measured. */
+/**
+ * Waits until shortly before the start that the release has announced, and returns that start with the newest clock offset. The first start
+ * of a plan is announced early, while the offset is still being measured.
+ */
 async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): Promise<Start> {
   const { startAt, offsetMs, offsetErrorMs } = event
   const announced = { startAt, offsetMs, offsetErrorMs }
@@ -102,7 +106,10 @@ async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): 
   }
 }
 
-/** The load must end with that of the other agents, however long the arming took. `byMs` counts from the release. */
+/**
+ * Returns the start of a process that is admitted in the middle of a stage, `byMs` after its release. Its load must end with that of the
+ * other agents, however long its arming takes.
+ */
 async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
   const { event, runtime } = stage
   const { sequence, members, offsetMs, offsetErrorMs } = event
@@ -150,6 +157,7 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
   }
 }
 
+/** Tells the leader that this agent is armed, and returns the common start that the leader answers with. */
 async function untilAllArmed({ event, mesh, signal }: ReleasedStage): Promise<Start> {
   const told = Promise.withResolvers<Start>()
   using _listening = atEnd(

@@ -1,11 +1,13 @@
 /**
- * Decides which steps of a load curve, or rounds of a stage, are left out, and the rates of a search. It only reads reports that decisions contain, so all
- * members come to the same result, also under a new leader.
+ * Decides which steps of a load curve, or rounds of a stage, are left out, and the rates of a search. It only reads reports that decisions
+ * contain, so all members come to the same result, also under a new leader.
+ *
+ * A curve has steps, such as one for each concurrency. Each step has a series of iterations: its runs, or its rounds.
  */
 
 import { isFinal, type ReleaseDecision, type StartDecision } from '../barrier/mod.ts'
 import { describeOutside, type IterationOutline, outsideValues, type StageOutline } from '../criteria/mod.ts'
-import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
+import { NEVER, type Plan, type PlanStage, type StopRule } from '../plan/mod.ts'
 import {
   leftOutOf,
   medianOf,
@@ -26,14 +28,34 @@ import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { lowestRateOf, nextSearchRate } from './rate-search.ts'
 
+/** The last iteration of a curve or a series that has ended early, and why. */
+interface End {
+  readonly sequence: number
+  readonly reason: string
+}
+
+class Curve {
+  /** Of its steps so far. */
+  readonly rates: Rate[] = []
+  /** The steps that a search has tried. */
+  readonly tried: Tried[] = []
+  /** The storage has carried one of its steps. Only after that does an overload end the curve. */
+  hasGoodStep = false
+  end: End | undefined
+}
+
+class Series {
+  /** Of its iterations so far. */
+  readonly rates: Rate[] = []
+  readonly runs: Run[] = []
+  end: End | undefined
+}
+
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
-  /**
-   * A key that all iterations of one curve share. `step` is the same for one of its steps, and `series` for the runs or rounds of that
-   * step.
-   */
-  readonly curve: string
+  readonly curve: Curve
+  readonly series: Series
+  /** A key that all iterations of one step share. */
   readonly step: string
-  readonly series: string
 }
 
 /** The rate of one agent, and how many have reported. */
@@ -54,36 +76,30 @@ const STANDSTILL: StepRate = { opsPerSecond: 0, p99Ns: Number.POSITIVE_INFINITY 
  */
 export class StepWatch {
   readonly #iterations: readonly Iteration[]
-  /** By series: the rates of its iterations. By curve: those of its steps. */
-  readonly #rates = new Map<string, readonly Rate[]>()
-  /** The last iteration of a curve or a series that ended early, and why. */
-  readonly #ended = new Map<string, { readonly sequence: number; readonly reason: string }>()
-  /** The curves that have had a good step. */
-  readonly #carried = new Set<string>()
   /** The number of members of each iteration, by its sequence. */
   readonly #members = new Map<number, number>()
-  /** The runs of each series so far. */
-  readonly #runs = new Map<string, readonly Run[]>()
   /** Names of the agents at the start. Their order says who works if only some do. */
   #order: readonly string[] = []
   /** The members that began the running iteration. */
   #began: StartDecision['members'] = []
   /** The number of members that begin the next iteration. */
   #nextMembers = 0
-  /** The steps that each search has tried, by curve. `#searched` has the rate of each step but the first. */
-  readonly #tried = new Map<string, readonly Tried[]>()
+  /** The rate that a search has chosen for each step but its first. */
   readonly #searched = new Map<string, number>()
 
   constructor(
     { outline, stages }: Pick<Plan, 'outline' | 'stages'> = { outline: { name: '', stages: [] }, stages: [] },
   ) {
+    const curves = new Map<string, Curve>()
+    const allSeries = new Map<string, Series>()
     this.#iterations = outline.stages.flatMap(({ iterations, steady }, at) =>
       iterations.map((one) => {
         const { stopWhen = null, agents = 0 } = stages[one.sequence - 1] ?? {}
-        const curve = JSON.stringify([at, one.part, one.steps.slice(1)])
-        const step = `${curve} ${JSON.stringify(one.steps[0])}`
-        const rule = one.repeat?.word === 'round' ? steady : null
-        return { ...one, stopWhen, agents, steady: rule, curve, step, series: `${step} ${one.repeat?.word}` }
+        const curveKey = JSON.stringify([at, one.part, one.steps.slice(1)])
+        const step = `${curveKey} ${JSON.stringify(one.steps[0])}`
+        const curve = curves.getOrInsert(curveKey, new Curve())
+        const series = allSeries.getOrInsert(`${step} ${one.repeat?.word}`, new Series())
+        return { ...one, stopWhen, agents, steady: one.repeat?.word === 'round' ? steady : null, curve, step, series }
       }),
     )
   }
@@ -93,20 +109,9 @@ export class StepWatch {
    * of the next iteration.
    */
   note(decision: StartDecision | ReleaseDecision, members: StartDecision['members'] = decision.members): void {
-    const { sequence } = decision
     this.#nextMembers = members.length
-    if (decision.kind !== 'start' && (this.mayEndAfter(sequence) || this.mayEndAfter(sequence + 1))) {
-      const loads: ProcessLoad[] = []
-      for (const report of decision.reports) {
-        if (report.sequence !== sequence) continue
-
-        const { load } = stepIn(report.payload)
-        const known = isFinal(report) ? load : loadSoFarIn(report.payload)
-        if (known !== undefined) loads.push({ ...known, name: report.name, isCutShort: !isFinal(report) })
-      }
-      this.#judge(decision, loads)
-    }
     if (decision.kind === 'start') this.#order = members.map(({ name }) => name)
+    else if (this.mayEndAfter(decision.sequence)) this.#judge(decision)
     this.#began = members
   }
 
@@ -114,42 +119,31 @@ export class StepWatch {
    * Applies the rules of a finished iteration: ends its rounds if they are steady, and after the last run of a step ends the curve or
    * continues the search.
    */
-  #judge(decision: ReleaseDecision, loads: readonly ProcessLoad[]): void {
+  #judge(decision: ReleaseDecision): void {
     const { sequence } = decision
     const iteration = this.#iterations[sequence - 1]
-    if (iteration === undefined || !this.mayEndAfter(sequence) || this.#endBefore(iteration) !== undefined) return
-    const { stopWhen, steady, curve, step, series, steps, repeat } = iteration
+    if (iteration === undefined || endBefore(iteration) !== undefined) return
+    const { stopWhen, steady, step, series, repeat } = iteration
+    const loads = loadsIn(decision)
+
     const isRound = steady !== null && this.reasonToSkip(sequence) === undefined
-    const each = rateOfAgents(loads) ?? (isRound ? STANDSTILL : null)
-    const runs = this.#add(series, each)
-    if (steady !== null && each !== null && reasonToStop({ ...NEVER, steady }, runs) !== null) {
-      this.#ended.set(series, { sequence, reason: `steady after ${repeat?.number} rounds` })
-    }
-    // A step is judged when all its runs are done. Without runs, its last rounds count.
-    const goesOn = this.#iterations.slice(sequence).some((later) => later.step === step && !this.#endBefore(later))
-    if (stopWhen == null || (this.reasonToSkip(sequence) !== undefined && stopWhen.searchFrom === undefined)) return
-    const all = [...(this.#runs.get(series) ?? []), this.#runOf(decision, loads, iteration)]
-    this.#runs.set(series, all)
-    if (goesOn) return
-    const counted = <T>(each: readonly T[]): T[] => each.slice(steady === null ? 0 : -steady.window)
-    if (stopWhen.searchFrom !== undefined) {
-      this.#search(iteration, decision, counted(all))
-      return
-    }
+    const rate = rateOfAgents(loads) ?? (isRound ? STANDSTILL : null)
+    if (rate !== null) series.rates.push(rate)
+    const isSteady = steady !== null && rate !== null && reasonToStop({ ...NEVER, steady }, series.rates) !== null
+    if (isSteady) series.end = { sequence, reason: `steady after ${repeat?.number} rounds` }
 
-    const overload = this.#carried.has(curve) ? overloadIn(counted(all)) : null
-    if (wasCarried(counted(all))) this.#carried.add(curve)
+    if (stopWhen == null) return
+    const isSearch = stopWhen.searchFrom !== undefined
+    if (!isSearch && this.reasonToSkip(sequence) !== undefined) return
+    series.runs.push(this.#runOf(decision, loads, iteration))
 
-    const leftOut = stopWhen.p99AboveMs === null ? null : leftOutOf(counted(all), stopWhen.p99AboveMs * 1000)
-    const rate = runs.length === 0 ? null : medianRate(counted(runs), steps[0]?.setting === 'agents')
-    const ofRule = leftOut
-      ? describeOutside(outsideValues(leftOut))
-      : rate && reasonToStop(stopWhen, this.#add(curve, rate))
-    const reason = overload === null ? ofRule : describeOutside(outsideValues(overload))
-    if (reason !== null)
-      this.#ended.set(curve, { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` })
+    const stepGoesOn = this.#iterations.slice(sequence).some((later) => later.step === step && !endBefore(later))
+    if (stepGoesOn) return
+    if (isSearch) this.#search(iteration, decision, countedIn(iteration, series.runs))
+    else judgeStep(iteration, stopWhen)
   }
 
+  /** Describes a finished iteration as the results do. Agents that were back in time, or that a planned fault has hit, don't count as workers. */
   #runOf(decision: ReleaseDecision, loads: readonly ProcessLoad[], iteration: Iteration): Run {
     const { sequence, excluded, reports } = decision
     const working = this.#order
@@ -161,13 +155,10 @@ export class StepWatch {
       const isBack = losses.length > 0 && losses.every(({ backAt = Number.NaN, dueAt = 0 }) => backAt <= dueAt)
       const steps = losses.length === 0 ? [] : finals.map(({ payload }) => stepIn(payload))
       const isPlanned = steps.some(({ killedBy, delayedBy }) => (killedBy ?? delayedBy) !== undefined)
-      return isBack || isPlanned
-        ? []
-        : {
-            name,
-            isDone: finals[0]?.status === 'ok' && losses.every(({ backAt }) => backAt === undefined),
-            hungMs: loads.findLast((load) => load.name === name)?.hungMs,
-          }
+      if (isBack || isPlanned) return []
+
+      const isDone = finals[0]?.status === 'ok' && losses.every(({ backAt }) => backAt === undefined)
+      return { name, isDone, hungMs: loads.findLast((load) => load.name === name)?.hungMs }
     })
     const errors = sum(loads, (load) => load.errors ?? 0)
     const p99Ns = stepRateOf(loads)?.p99Ns
@@ -190,17 +181,13 @@ export class StepWatch {
     // If an agent was lost, the storage surely carried the load of the others, and at most that of all.
     const stayed = workingIn(iteration, members.length - returned.length)
     const total = (this.rateOf(sequence) ?? 0) * (isWithin ? stayed : (runs[0]?.agents ?? agents))
-    const tried = [...(this.#tried.get(curve) ?? []), { total, isWithin }]
-    this.#tried.set(curve, tried)
+    curve.tried.push({ total, isWithin })
+
     const later = this.#iterations.slice(sequence).filter((one) => one.curve === curve && one.step !== step)
-    const next = nextSearchRate(
-      tried,
-      agents,
-      new Set(later.map((one) => one.step)).size,
-      lowestRateOf(stopWhen ?? NEVER),
-    )
+    const stepsLeft = new Set(later.map((one) => one.step)).size
+    const next = nextSearchRate(curve.tried, agents, stepsLeft, lowestRateOf(stopWhen ?? NEVER))
     const [following] = later
-    if ('ended' in next) this.#ended.set(curve, { sequence, reason: next.ended })
+    if ('ended' in next) curve.end = { sequence, reason: next.ended }
     else if (following !== undefined) this.#searched.set(following.step, next.rate)
   }
 
@@ -210,21 +197,6 @@ export class StepWatch {
     if (stopWhen?.searchFrom === undefined) return undefined
     const isFirst = this.#iterations.find((one) => one.curve === curve)?.step === step
     return isFirst ? stopWhen.searchFrom : (this.#searched.get(step) ?? null)
-  }
-
-  /** Appends a rate, unless it is null, to those of a series or a curve, and returns them all. */
-  #add(key: string, rate: Rate | null): readonly Rate[] {
-    const rates = [...(this.#rates.get(key) ?? []), ...(rate === null ? [] : [rate])]
-    this.#rates.set(key, rates)
-    return rates
-  }
-
-  /**
-   * Returns why an iteration's series or curve ended before it; undefined if neither did. An agent that is late may ask about an iteration
-   * that ran before its curve ended.
-   */
-  #endBefore({ sequence, series, curve }: Iteration): string | undefined {
-    return [series, curve].map((key) => this.#ended.get(key)).find((end) => end && end.sequence < sequence)?.reason
   }
 
   /** Records how many members an iteration has. Call it when the stage is armed. If it is armed again, the last call counts. */
@@ -245,13 +217,50 @@ export class StepWatch {
     const iteration = this.#iterations[sequence - 1]
     const members = this.#members.get(sequence) ?? Number.POSITIVE_INFINITY
     if (members < (iteration?.agents ?? 0)) return `the run had only ${plural(members, 'agent')}`
-    return iteration && this.#endBefore(iteration)
+    return iteration && endBefore(iteration)
   }
 }
 
 /**
- * Computes the load of an edition from its result. Editions don't carry their load beside the result, because that would double their size.
+ * Returns why an iteration's series or curve ended before it; undefined if neither did. An agent that is late may ask about an iteration
+ * that ran before its curve ended.
  */
+function endBefore({ sequence, series, curve }: Iteration): string | undefined {
+  return [series.end, curve.end].find((end) => end !== undefined && end.sequence < sequence)?.reason
+}
+
+/** Ends a curve after this step if the storage was overloaded, or if a rule of `stop_when` says so. Call it after the step's last iteration. */
+function judgeStep(iteration: Iteration, stopWhen: StopRule): void {
+  const { sequence, curve, series, steps } = iteration
+  const runs = countedIn(iteration, series.runs)
+  const overload = curve.hasGoodStep ? overloadIn(runs) : null
+  curve.hasGoodStep ||= wasCarried(runs)
+
+  const leftOut = stopWhen.p99AboveMs === null ? null : leftOutOf(runs, stopWhen.p99AboveMs * 1000)
+  const hasRate = !leftOut && series.rates.length > 0
+  if (hasRate) curve.rates.push(medianRate(countedIn(iteration, series.rates), steps[0]?.setting === 'agents'))
+
+  const outside = overload ?? leftOut
+  const ofRates = hasRate ? reasonToStop(stopWhen, curve.rates) : null
+  const reason = outside ? describeOutside(outsideValues(outside)) : ofRates
+  if (reason !== null) curve.end = { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` }
+}
+
+/** Returns the values that count for a step: those of all its runs, or of its last rounds. */
+function countedIn<T>({ steady }: Iteration, values: readonly T[]): T[] {
+  return values.slice(steady === null ? 0 : -steady.window)
+}
+
+/** Returns what each process has done in the iteration that a release ends. */
+function loadsIn({ sequence, reports }: ReleaseDecision): ProcessLoad[] {
+  return reports.flatMap((report) => {
+    if (report.sequence !== sequence) return []
+    const load = isFinal(report) ? stepIn(report.payload).load : loadSoFarIn(report.payload)
+    return load === undefined ? [] : { ...load, name: report.name, isCutShort: !isFinal(report) }
+  })
+}
+
+/** Computes the load of an edition from its result. Editions don't carry their load, because that would double their size. */
 function loadSoFarIn(payload: string): StepLoad | undefined {
   const result = ifReadable(decodeReport, payload)?.result
   return result && stepLoadOf(result)

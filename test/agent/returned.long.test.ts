@@ -67,7 +67,7 @@ async function play(text: (folder: string) => string, lostAt: number, hadReporte
       const kept = reports.filter(({ name }) => name === 'b')
       const change = { ...release, members, ready: [], excluded, reports: kept, returned, lateByMs: 0 }
       for (const runtime of runtimes.values()) runtime.noteChange(change)
-      runtimes.get('b')?.enter(false)
+      runtimes.get('b')?.catchUp.enter(false)
     }
     const decision = { ...release, members, ready: members.map(({ peer }) => peer), excluded, reports, returned }
     decisions.push(decision)

@@ -6,7 +6,7 @@ import { atMost } from '../../shared/system/at-most.ts'
 import { Scope } from '../../shared/system/scope.ts'
 import { type AskedMesh, askPeers, type PeerRow } from './ask-peers.ts'
 import { hasStoppedAlone, isDecided } from './plan-ends.ts'
-import { AgentStopper, type StopAnswer, stopPatienceMs } from './stop-agents.ts'
+import { AgentStopper, type StopAnswer, type StopOrder, stopPatienceMs } from './stop-agents.ts'
 
 type StillWorking = Pick<Unreported, 'name' | 'forMs' | 'wasExcluded'>
 
@@ -71,6 +71,7 @@ export async function askMembers(
   return await outcome
 }
 
+/** One abort: it asks each member once, and joins their answers into one outcome. */
 class MemberAbort {
   readonly #mesh: AskedMesh & Pick<Mesh, 'crowdedMs'>
   readonly #reason: string
@@ -93,6 +94,7 @@ class MemberAbort {
     this.#stopper = new AgentStopper(mesh, over)
   }
 
+  /** Asks all peers for their status, and each member to abort. If no plan runs, it withdraws one that waits for agents. */
   async run(): Promise<AbortOutcome> {
     const rows = await askPeers(this.#mesh, (peer, { core }) => {
       this.#heard.add(peer.peerId)
@@ -130,25 +132,22 @@ class MemberAbort {
     return members.flatMap(({ peer, name }) => (isAwaited(peer) && !this.#answers.get(peer) ? name : []))
   }
 
+  /** Asks one peer to abort, and records its answer. */
   async #ask(peerId: PeerId, addrs: readonly string[]): Promise<StopAnswer> {
     const isHeard = this.#heard.has(peerId)
     // The plan may have ended on a peer that hasn't told its status. If the request names the plan, that peer says how.
     const uid = isHeard ? undefined : this.#running?.plan?.uid
-    const answer = await this.#stopper.ask(
-      { peerId, addrs },
-      {
-        request: {
-          type: 'abort',
-          ending: { code: 'stopped', by: 'abort', text: this.#reason },
-          ...(uid !== undefined && { uid }),
-        },
-        patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs()),
-        mayAnswer: () => !isHeard && !this.#hasStopped(peerId),
-        onDocument: (document) => {
-          if (document.type === 'digest') this.#awaited = document.digest.waiting
-        },
+    const ending = { code: 'stopped', by: 'abort', text: this.#reason } as const
+    const order: StopOrder = {
+      request: { type: 'abort', ending, uid },
+      patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs()),
+      mayAnswer: () => !isHeard && !this.#hasStopped(peerId),
+      onDocument: (document) => {
+        if (document.type === 'digest') this.#awaited = document.digest.waiting
       },
-    )
+    }
+    const answer = await this.#stopper.ask({ peerId, addrs }, order)
+
     this.#answers.set(peerId, answer)
     if (answer?.type === 'finished' && answer.stillWorking !== undefined) {
       const peers = answer.stillWorking.map(({ peer }) => peer)
@@ -158,6 +157,7 @@ class MemberAbort {
     return answer
   }
 
+  /** Joins the answers. The group's decision counts most, then the end of a member that has stopped alone. */
   #outcome(rows: readonly PeerRow[]): AbortOutcome {
     const answers = [...this.#answers.values()]
     const ends = answers.filter((answer) => answer?.type === 'finished')

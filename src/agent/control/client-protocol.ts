@@ -92,11 +92,15 @@ const bins = z.object({
 /** Of all operations of an agent's process in the running stage, after the warm-up. */
 export const latenciesSchema = z.array(bins).max(OPS_MAX).readonly()
 
-/** From `sampleLine`: what the agent has done since its last report. */
-export const recentRowSchema = z.string().max(SAMPLE_LINE_CHARS_MAX)
-
-/** What the agent's host has done since its last report, up to `ageMs` ago. `sample`: from `machineText`. */
-export const recentHostSchema = z.object({ name: z.string().max(256), ageMs: count, sample: z.string().max(4096) })
+/** The fields of an agent's report about its running stage. */
+export const progressFields = {
+  progress: progressSchema,
+  latencies: latenciesSchema.optional(),
+  /** From `sampleLine`: what the agent has done since its last report. */
+  row: z.string().max(SAMPLE_LINE_CHARS_MAX).optional(),
+  /** What the agent's host has done since its last report, up to `ageMs` ago. `sample`: from `machineText`. */
+  host: z.object({ name, ageMs: count, sample: z.string().max(4096) }).optional(),
+}
 
 type UnreachedKind = NonNullable<PeerInfo['unreachable']>[number]['kind']
 const unreachedKind = z.custom<UnreachedKind>((kind) => typeof kind === 'string')
@@ -181,15 +185,7 @@ const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('other_release'), name, version: name }),
   z.object({ type: z.literal('digest'), digest: schemas.digest }),
   /** Those that follow each other may travel as one document: see `severalOf`. */
-  z.object({
-    type: z.literal('progress'),
-    peer: z.string(),
-    sequence,
-    progress: progressSchema,
-    latencies: latenciesSchema.optional(),
-    row: recentRowSchema.optional(),
-    host: recentHostSchema.optional(),
-  }),
+  z.object({ type: z.literal('progress'), peer: z.string(), sequence, ...progressFields }),
   /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */
   z.object({ type: z.literal('post'), post: postSchema }),
   /** Editions that the node holds, each with the samples that this stream hasn't brought yet. */

@@ -129,13 +129,8 @@ async function compareClock(mesh: AskedMesh, peer: PeerInfo, ...signals: AbortSi
     const { leaderOffsetMs } = answer
     return { at, agent: peer.name, offsetMs: Math.abs(offsetMs) <= errorMs ? 0 : offsetMs, errorMs, leaderOffsetMs }
   }
-  return await askPeer(
-    mesh,
-    peer,
-    { type: 'clock' },
-    AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...signals]),
-    read,
-  )
+  const signal = AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...signals])
+  return await askPeer(mesh, peer, { type: 'clock' }, signal, read)
 }
 
 /** Whether a comparison is with another agent, or rules out the offset of the last one. */

@@ -13,8 +13,7 @@ import { now } from '../../shared/system/clock.ts'
 import { Scope } from '../../shared/system/scope.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { stateKeyOf, topicOf } from '../../work/kinds/topics.ts'
-import { progressSchema } from '../../work/results/progress.ts'
-import { latenciesSchema, type NodeDocument, recentHostSchema, recentRowSchema } from './client-protocol.ts'
+import { type NodeDocument, progressFields } from './client-protocol.ts'
 import { EDITIONS_MAX, Follower } from './follower.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
 import { observationOf } from './observations.ts'
@@ -54,14 +53,7 @@ const STOP_MS = 1000
 export const PROGRESS_INTERVAL_SECONDS = 1
 
 /** Gossiped by agents during a stage. */
-export const agentProgressSchema = z.object({
-  uid: z.string().max(256),
-  sequence: z.number().int(),
-  progress: progressSchema,
-  latencies: latenciesSchema.optional(),
-  row: recentRowSchema.optional(),
-  host: recentHostSchema.optional(),
-})
+export const agentProgressSchema = z.object({ uid: z.string().max(256), sequence: z.number().int(), ...progressFields })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 
 /**
@@ -71,10 +63,10 @@ export type AgentProgress = z.infer<typeof agentProgressSchema>
 export class PlanFeed {
   readonly #name: string
   readonly #leaderless: () => Leaderless | null
-  /** The name of the last one that was elected. */
+  /** The name of the last leader that was elected. */
   #leader: string | null = null
   readonly #agent: FedAgent
-  readonly #records: KeptPlan[] = []
+  #records: readonly KeptPlan[] = []
   readonly #followers = new Set<Follower>()
   /** Resolves when the first client follows a plan. */
   readonly #followed = Promise.withResolvers<void>()
@@ -127,17 +119,14 @@ export class PlanFeed {
   onMeshEvent(event: MeshEvent): void {
     this.#observe(event)
     switch (event.type) {
-      case 'decided':
-        this.#onDecided({
-          type: 'decision',
-          decision: event.decision,
-          unilateral: event.unilateral,
-          waitedMs: event.waitedMs,
-        })
-        return
+      case 'decided': {
+        const { decision, unilateral, waitedMs } = event
+        if (decision.kind === 'start')
+          return this.#onStart(decision, { type: 'decision', decision, unilateral, waitedMs })
+        return this.#onDecided({ type: 'decision', decision, unilateral, waitedMs })
+      }
       case 'plan_finished':
-        this.#onFinished(event)
-        return
+        return this.#onFinished(event)
       case 'members_changed': {
         const { plan, sequence, members } = event.change
         const document = { type: 'members', sequence, members } as const
@@ -159,19 +148,14 @@ export class PlanFeed {
       case 'agent_progress': {
         const parsed = agentProgressSchema.safeParse(event.data)
         if (parsed.success) this.onProgress(event.from, parsed.data)
-        return
       }
-      default:
-        return
     }
   }
 
   /** Records the progress of any agent, including this one, and sends it to the followers. */
   onProgress(peer: string, { uid, ...report }: AgentProgress): void {
     this.#progress.set(peer, { uid, sequence: report.sequence, progress: report.progress })
-    for (const follower of this.#followers) {
-      if (follower.plan.uid === uid) follower.push({ type: 'progress', peer, ...report })
-    }
+    this.#tell({ uid }, { type: 'progress', peer, ...report })
   }
 
   /** Records a state on the channel that is news to this node, and sends it to the followers. */
@@ -184,7 +168,7 @@ export class PlanFeed {
   onEditions(plan: PlanRef, editions: Editions): void {
     this.#held = { plan, editions }
     editions.listen(() => {
-      for (const follower of this.#followers) if (follower.plan.uid === plan.uid) follower.offer(editions)
+      for (const follower of this.#followersOf(plan)) follower.offer(editions)
     })
   }
 
@@ -248,46 +232,44 @@ export class PlanFeed {
     this.#tell(record.plan, document)
   }
 
+  /** Begins the record of a plan, and forgets the oldest one. */
+  #onStart(start: StartDecision, document: DecisionDocument): void {
+    const { plan } = start
+    // A node that was cut off gets all decisions again when it is admitted.
+    const others = this.#records.filter((record) => record.plan.uid !== plan.uid)
+    const started = { plan, start, decisions: [document], observed: [], clients: new Set<string>(), finished: null }
+    this.#records = [...others, started].slice(-PLANS_KEPT)
+
+    this.#progress.clear()
+    this.#posts.clear()
+    this.#starts.emit('start')
+  }
+
   #onDecided(document: DecisionDocument): void {
-    const { decision } = document
-    if (decision.kind === 'start') {
-      // A node that was cut off gets all decisions again when it is admitted.
-      const before = this.#records.findIndex((record) => record.plan.uid === decision.plan.uid)
-      if (before >= 0) this.#records.splice(before, 1)
-      const started: KeptPlan = {
-        plan: decision.plan,
-        start: decision,
-        decisions: [document],
-        observed: [],
-        clients: new Set(),
-        finished: null,
-      }
-      this.#records.push(started)
-      this.#progress.clear()
-      this.#posts.clear()
-      if (this.#records.length > PLANS_KEPT) this.#records.shift()
-      this.#starts.emit('start')
-      return
+    const { plan } = document.decision
+    this.byUid(plan.uid)?.decisions.push(document)
+    // The states of the finished stage can lose their details, because the reports in the decision have those.
+    for (const [key, post] of this.#posts) {
+      const thinned = topicOf(post)?.state?.thinned?.(post.message)
+      this.#posts.set(key, { ...post, message: thinned ?? post.message })
     }
-    const record = this.#records.find((one) => one.plan.uid === decision.plan.uid)
-    record?.decisions.push(document)
-    // The reports in the decisions have the details.
-    for (const [key, post] of this.#posts)
-      this.#posts.set(key, { ...post, message: topicOf(post)?.state?.thinned?.(post.message) ?? post.message })
-    this.#tell(decision.plan, document)
+    this.#tell(plan, document)
   }
 
   #onFinished(event: PlanFinished): void {
     const { plan, status, ending, unilateral } = event
     const ofAbort = status === 'aborted' && { stillWorking: this.#agent.stillWorking(event) }
     const document: FinishedDocument = { type: 'finished', plan, status, ending, unilateral, ...ofAbort }
-    const record = this.#records.find((one) => one.plan.uid === document.plan.uid)
-    if (record !== undefined) record.finished = document
-    for (const follower of this.#followers)
-      if (follower.plan.uid === document.plan.uid) void this.#end(follower, document)
+    const record = this.byUid(plan.uid)
+    if (record !== null) record.finished = document
+    for (const follower of this.#followersOf(plan)) void this.#end(follower, document)
   }
 
-  #tell(plan: PlanRef, document: NodeDocument): void {
-    for (const follower of this.#followers) if (follower.plan.uid === plan.uid) follower.push(document)
+  #followersOf({ uid }: Pick<PlanRef, 'uid'>): Follower[] {
+    return [...this.#followers].filter(({ plan }) => plan.uid === uid)
+  }
+
+  #tell(plan: Pick<PlanRef, 'uid'>, document: NodeDocument): void {
+    for (const follower of this.#followersOf(plan)) follower.push(document)
   }
 }

@@ -105,6 +105,10 @@ export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
   return await new PlanFollower(options).run()
 }
 
+/**
+ * Its loop has three steps: choose a peer, listen to it until it has no more to say, and decide whether to go on. `Source` reads one peer's
+ * stream, `FollowedPeers` keeps what is known about each peer, and overruling.ts looks for the group while a lone member is followed.
+ */
 class PlanFollower {
   readonly #options: FollowOptions
   /** Last sequence whose decision is known. */
@@ -112,11 +116,12 @@ class PlanFollower {
   /** Members after that decision. */
   #members: readonly Member[] = []
   /** The end of the plan for peers that were cut off, or have stopped alone. Others may have continued. */
-  #quorumLost: Finished | null = null
-  #stages = Number.POSITIVE_INFINITY
+  #minorityEnd: Finished | null = null
+  /** Unknown until the first decision. */
+  #stageCount = Number.POSITIVE_INFINITY
   /** The end that follows from the last decision, in case the peers exit before they report it. */
   #decidedEnd: Finished | null = null
-  #accepted = false
+  #isAccepted = false
   readonly #peers: FollowedPeers
   /** When a peer last reported about the plan, and when a peer that may know it was last connected. */
   #heardAt = performance.now()
@@ -127,39 +132,33 @@ class PlanFollower {
   constructor(options: FollowOptions) {
     this.#options = options
     this.#peers = options.peers ?? new FollowedPeers()
-    this.#accepted = options.plan.isAccepted ?? false
+    this.#isAccepted = options.plan.isAccepted ?? false
   }
 
   async run(): Promise<FollowEnd> {
-    const { abortPlan } = this.#options
     using over = new Scope()
-    const onAbort = (): void => {
-      sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over.signal }).then(
-        () => this.#tellAll(over.signal),
-        () => {},
-      )
-    }
-    abortPlan.addEventListener('abort', onAbort, { signal: over.signal })
-
+    this.#options.abortPlan.addEventListener('abort', () => void this.#tellAll(over.signal), { signal: over.signal })
     try {
-      return await this.#run()
+      return await this.#askInTurn()
     } finally {
       if ('source' in this.#mode) this.#mode.source.close()
     }
   }
 
   /** Asks one peer after the other, until one tells an end that holds for all. */
-  async #run(): Promise<FollowEnd> {
+  async #askInTurn(): Promise<FollowEnd> {
     while (this.#options.isUnwanted?.() !== true && this.#mayHearMore() && !this.#isStoppedEverywhere()) {
       const next = this.#chooseNext()
       if (next !== null) {
         const end = await this.#follow(next)
         if (end !== null) return end
-      } else if (this.#quorumLost !== null && this.#candidates().length === 0) break
+      } else if (this.#minorityEnd !== null && this.#candidates().length === 0) break
       // Peers that failed a moment ago may come back.
       else await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
     }
-    return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
+    return this.#minorityEnd === null
+      ? { kind: 'lost', silent: this.#silentNames() }
+      : this.#withMissingAgents(this.#minorityEnd)
   }
 
   /** Returns the peer to ask next, or its stream if that is open already. Null if no retry is due. */
@@ -205,14 +204,17 @@ class PlanFollower {
     // A majority may still decide, or go on without this peer.
     if (heard.kind === 'finished' && (heard.status === 'quorum_lost' || hasStoppedAlone(heard))) {
       known.isDone = true
-      this.#quorumLost = heard
+      this.#minorityEnd = heard
       return null
     }
     return heard
   }
 
-  /** Sends the abort to every agent that may be alive, and records their answers. */
+  /** If the followed peer doesn't bring the abort about soon, sends it to every agent that may be alive, and records their answers. */
   async #tellAll(over: AbortSignal): Promise<void> {
+    await sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over }).catch(() => {})
+    if (over.aborted) return
+
     const { mesh, plan, abortPlan } = this.#options
     const request = { type: 'abort', ending: abortPlan.reason as StopRequest, submission: plan.submission } as const
     const stopper = new AgentStopper(mesh, over)
@@ -224,14 +226,16 @@ class PlanFollower {
       const mayAnswer = (): boolean =>
         this.#peers.mayStillWork(peer.name) && this.#mayBeAlive().some(({ peerId }) => peerId === peer.peerId)
       const answer = await stopper.ask(peer, { request, patienceMs: this.#stopPatienceMs(), mayAnswer, onDocument })
-      if (answer === null) this.#peers.of(peer.peerId).hasMissedAbort = true
-      if (answer?.type === 'no_plan') this.#peers.of(peer.peerId).isStranger = true
-      if (answer?.type === 'finished' && isDecided(answer)) this.#peers.of(peer.peerId).hasEnd = true
+
+      const known = this.#peers.of(peer.peerId)
+      if (answer === null) known.hasMissedAbort = true
+      if (answer?.type === 'no_plan') known.isStranger = true
+      if (answer?.type === 'finished' && isDecided(answer)) known.hasEnd = true
       if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return
 
       // Its process may end before it is asked again.
-      this.#peers.of(peer.peerId).isDone = true
-      this.#quorumLost = { kind: 'finished', status: answer.status, ending: answer.ending, unilateral: true }
+      known.isDone = true
+      this.#minorityEnd = { kind: 'finished', status: answer.status, ending: answer.ending, unilateral: true }
       this.#passOn(answer, peer)
     }
     await Promise.all(this.#mayBeAlive().map(tell))
@@ -239,10 +243,12 @@ class PlanFollower {
 
   /** Tells whether all reachable agents have stopped without a decision. */
   #isStoppedEverywhere(): boolean {
-    if (this.#quorumLost === null || !hasStoppedAlone(this.#quorumLost)) return false
-    return this.#candidates().every(
-      ({ peerId }) => this.#peers.of(peerId).hasMissedAbort || this.#peers.of(peerId).isStranger,
-    )
+    const others = this.#candidates().map(({ peerId }) => this.#peers.of(peerId))
+    return this.#hasPeerStoppedAlone() && others.every(({ hasMissedAbort, isStranger }) => hasMissedAbort || isStranger)
+  }
+
+  #hasPeerStoppedAlone(): boolean {
+    return this.#minorityEnd !== null && hasStoppedAlone(this.#minorityEnd)
   }
 
   #mayBeAlive(): PeerInfo[] {
@@ -253,21 +259,26 @@ class PlanFollower {
   #mayHearMore(): boolean {
     const now = performance.now()
     const silentMs = now - this.#heardAt
-    const isEndless = this.#quorumLost === null && this.#options.mustWait?.(this.#accepted) === true
-    const silent = isEndless && this.#members.length > 0 ? this.#members.map(({ name }) => name) : this.#silent()
+    const isEndless = this.#minorityEnd === null && this.#options.mustWait?.(this.#isAccepted) === true
+    const silent = isEndless && this.#members.length > 0 ? this.#members.map(({ name }) => name) : this.#silentNames()
     this.#tellSilence(silent, silentMs)
     // After a lost quorum there already is an end to report: don't wait as long.
-    if (silent.length > 0 && this.#quorumLost === null) this.#reachedAt = now
+    if (silent.length > 0 && this.#minorityEnd === null) this.#reachedAt = now
     if (isEndless) return true
 
-    // Several silent agents may still decide an abort. A single one only gets the time that the user was told.
-    const isLastWord = this.#options.abortPlan.aborted && this.#members.length === 1
-    const usualMs = isLastWord ? this.#stopPatienceMs() : SILENT_MAX_MS
-    const patienceMs = this.#accepted ? (this.#options.patienceMs ?? usualMs) : SILENT_MAX_MS
     // The agents that didn't answer the one that has stopped alone may only be starved, and still decide with the work of all.
-    const mayDecide = this.#quorumLost !== null && hasStoppedAlone(this.#quorumLost)
-    const lostAfterMs = mayDecide ? this.#stopPatienceMs() : LOST_AFTER_MS
-    return silentMs < patienceMs && now - Math.max(this.#heardAt, this.#reachedAt) < lostAfterMs
+    const unreachedMaxMs = this.#hasPeerStoppedAlone() ? this.#stopPatienceMs() : LOST_AFTER_MS
+    const unreachedMs = now - Math.max(this.#heardAt, this.#reachedAt)
+    return silentMs < this.#silentMaxMs() && unreachedMs < unreachedMaxMs
+  }
+
+  /** Returns how long the agents may be silent, although some are in reach. */
+  #silentMaxMs(): number {
+    const { abortPlan, patienceMs } = this.#options
+    if (!this.#isAccepted) return SILENT_MAX_MS
+    // Several silent agents may still decide an abort. A single one only gets the time that the user was told.
+    const isLastWord = abortPlan.aborted && this.#members.length === 1
+    return patienceMs ?? (isLastWord ? this.#stopPatienceMs() : SILENT_MAX_MS)
   }
 
   #stopPatienceMs(): number {
@@ -287,7 +298,7 @@ class PlanFollower {
   }
 
   /** Agents that may know of the plan, and aren't known to have ended. */
-  #silent(): string[] {
+  #silentNames(): string[] {
     const silent = this.#candidates().filter(({ peerId }) => !this.#peers.of(peerId).isStranger)
     return silent.map(({ name }) => name)
   }
@@ -296,7 +307,7 @@ class PlanFollower {
    * Returns how long to wait for a peer. Overloaded peers answer late, so the time grows with the silence. On a crowded host, changing to
    * another peer makes that worse, because all agents then connect to it to send their progress.
    */
-  #patienceMs(atLeast: number): number {
+  #answerWithinMs(atLeast: number): number {
     const silentMs = Math.min(TELL_SILENCE_AFTER_MS, performance.now() - this.#heardAt)
     // `AbortSignal.timeout` only takes whole numbers.
     return Math.ceil(Math.max(atLeast, silentMs, this.#crowdedMs()))
@@ -310,7 +321,7 @@ class PlanFollower {
    * Adds to an ending that no majority has decided it, and who was missing. After a lost quorum, it names the agents whose fate
    * is unknown: peers that have gone may have completed the plan without those that were cut off.
    */
-  #lostFor(end: Finished): Finished {
+  #withMissingAgents(end: Finished): Finished {
     const { ending } = end
     if (ending?.code === 'stopped') {
       const tooFew = this.#peers.tooFew()
@@ -385,17 +396,17 @@ class PlanFollower {
   #request(after: number): ClientRequest {
     const { plan } = this.#options
     // An accepted plan must not be submitted again to a peer that doesn't know it.
-    if (this.#accepted) return { type: 'follow', submission: plan.submission, after }
+    if (this.#isAccepted) return { type: 'follow', submission: plan.submission, after }
     return { type: 'submit', ...plan, after }
   }
 
   /** Opens a stream to a peer, and submits or follows the plan on it. Returns null if the peer can't be reached. */
   async #open(peer: PeerInfo, after = this.#after): Promise<Source | null> {
     try {
-      const signal = AbortSignal.timeout(this.#patienceMs(OPEN_TIMEOUT_MS))
+      const signal = AbortSignal.timeout(this.#answerWithinMs(OPEN_TIMEOUT_MS))
       const channel = await this.#options.mesh.openClient(peer.peerId, signal)
       await channel.send(this.#request(after))
-      return new Source(peer, channel, this.#options, () => this.#patienceMs(SILENCE_MAX_MS))
+      return new Source(peer, channel, this.#options, () => this.#answerWithinMs(SILENCE_MAX_MS))
     } catch {
       return null
     }
@@ -444,8 +455,8 @@ class PlanFollower {
         return { kind: 'error', code: document.code, message: document.message, exit: document.exit }
       case 'outcome':
         if (document.outcome.status !== 'accepted') return { kind: 'rejected', outcome: document.outcome }
-        if (!this.#accepted) this.#passOn(document, peer)
-        this.#accepted = true
+        if (!this.#isAccepted) this.#passOn(document, peer)
+        this.#isAccepted = true
         return this.#options.detach ? { kind: 'accepted' } : null
       case 'decision':
         if (document.decision.sequence <= this.#after) return null
@@ -453,7 +464,7 @@ class PlanFollower {
         this.#after = document.decision.sequence
         this.#members = document.decision.members
         this.#dropExcluded()
-        this.#noteEnd(document)
+        this.#noteDecidedEnd(document)
         this.#passOn(document, peer)
         return null
       case 'members':
@@ -480,10 +491,10 @@ class PlanFollower {
     this.#options.onDocument(document, from)
   }
 
-  #noteEnd({ decision, unilateral }: Extract<NodeDocument, { type: 'decision' }>): void {
+  #noteDecidedEnd({ decision, unilateral }: Extract<NodeDocument, { type: 'decision' }>): void {
     const end = { kind: 'finished', unilateral } as const
-    if (decision.kind === 'start') this.#stages = decision.spec.stages.length
+    if (decision.kind === 'start') this.#stageCount = decision.spec.stages.length
     else if (decision.kind === 'abort') this.#decidedEnd = { ...end, status: 'aborted', ending: decision.ending }
-    else if (decision.sequence === this.#stages) this.#decidedEnd = { ...end, status: 'completed', ending: null }
+    else if (decision.sequence === this.#stageCount) this.#decidedEnd = { ...end, status: 'completed', ending: null }
   }
 }

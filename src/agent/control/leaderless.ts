@@ -1,6 +1,6 @@
 /** Describes a peer that waits at a barrier without a leader. Pure. */
 
-import { type Leaderless, majorityOf, someOf } from '../../barrier/mod.ts'
+import { type Leaderless, majorityOf, type StageSpec, someOf } from '../../barrier/mod.ts'
 import { mayComeBack } from '../../shared/deeds.ts'
 
 /** An election takes less than this, so a shorter time without a leader isn't reported. */
@@ -43,4 +43,10 @@ export function awaitedMembers({ missing }: Leaderless): Leaderless['missing'] {
 export function isHopeless(leaderless: Leaderless): boolean {
   const { members, missing } = leaderless
   return members - missing.length + awaitedMembers(leaderless).length < majorityOf(members)
+}
+
+/** Returns the longest time for which this barrier waits for a missing agent, ms. After that, a leader is no longer worth waiting for. */
+export function leaderlessMaxMs(barrier: StageSpec['barrier'] | undefined): number {
+  const { barrierTimeoutMs = 0, lostAfterMs = 0, rejoinMs = 0 } = barrier ?? {}
+  return Math.max(barrierTimeoutMs, lostAfterMs, rejoinMs)
 }

@@ -74,6 +74,7 @@ export function serveClients(options: ServeOptions): void {
   })
 }
 
+/** Reads the first request on a stream, and answers it. */
 async function serve(channel: ClientChannel, options: ServeOptions): Promise<void> {
   const documents = channel.documents[Symbol.asyncIterator]()
   const first = await atMost(REQUEST_TIMEOUT_MS, documents.next())
@@ -99,10 +100,13 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       if (await submit(channel, request, options)) await obeyed
       return
     }
-    case 'follow':
-      if (await follow(channel, request, options.feed))
-        await obey(channel, documents, tell, (ending) => options.mesh.abort(ending))
-      return
+    case 'follow': {
+      const { feed, mesh } = options
+      const record = request.submission === null ? feed.latest : feed.bySubmission(request.submission)
+      if (record === null) return await sendLast(channel, { type: 'no_plan' })
+      feed.follow(channel, record, request.after)
+      return await obey(channel, documents, tell, (ending) => mesh.abort(ending))
+    }
     case 'abort':
       if (request.submission === undefined && request.uid === undefined)
         return await abort(channel, request.ending, options)
@@ -144,60 +148,49 @@ async function obey(
   await channel.close()
 }
 
-/** True if the client now follows the plan. */
-async function submit(
+/** Submits a client's plan, unless this node knows it already. Returns true if the client now follows the plan. */
+async function submit(channel: ClientChannel, request: SubmitRequest, options: ServeOptions): Promise<boolean> {
+  const { feed } = options
+  const known = feed.bySubmission(request.submission)
+  const outcome =
+    known === null ? await propose(channel, request, options) : ({ status: 'accepted', plan: known.plan } as const)
+  if (outcome === null) return false
+  await send(channel, { type: 'outcome', outcome })
+
+  const record =
+    known ?? (outcome.status === 'accepted' ? await feed.started(request.submission, START_TIMEOUT_MS) : null)
+  if (record === null) await channel.close()
+  else feed.follow(channel, record, request.after)
+  return record !== null
+}
+
+/**
+ * Checks a plan, gives it to the leader, and returns the leader's answer. Meanwhile it tells the client which agents are missing. Null if
+ * the plan is wrong: the client then has the error.
+ */
+async function propose(
   channel: ClientChannel,
   request: SubmitRequest,
-  { mesh, feed, version }: ServeOptions,
-): Promise<boolean> {
-  const known = feed.bySubmission(request.submission)
-  if (known !== null) {
-    await send(channel, { type: 'outcome', outcome: { status: 'accepted', plan: known.plan } })
-    feed.follow(channel, known, request.after)
-    return true
-  }
-  let outcome: SubmitOutcome
-  let alive: NodeJS.Timeout | undefined
+  { mesh, version }: ServeOptions,
+): Promise<SubmitOutcome | null> {
   try {
     const plain = toPlanSpec(parseSubmitted(request.yaml, request.submission), request.submission, request.agents)
     const spec = withNote(plain, request.note, version)
-    alive = setInterval(() => {
+    using _gathering = setInterval(() => {
       send(channel, { type: 'alive', leaderless: null, gathering: gatheringOf(spec, mesh) }).catch(() => {})
     }, ALIVE_INTERVAL_MS)
+
     const answer = outcomeOf(mesh, request.submission)
     mesh.submit(spec)
-    outcome = await answer
+    return await answer
   } catch (error) {
     const { code, message } = describeFailure(error)
     await refuse(channel, code, message)
-    return false
-  } finally {
-    clearInterval(alive)
+    return null
   }
-  await send(channel, { type: 'outcome', outcome })
-  const record = outcome.status === 'accepted' ? await feed.started(request.submission, START_TIMEOUT_MS) : null
-  if (outcome.status !== 'accepted' || record === null) {
-    await channel.close()
-    return false
-  }
-  feed.follow(channel, record, request.after)
-  return true
 }
 
-async function follow(
-  channel: ClientChannel,
-  request: Extract<ClientRequest, { type: 'follow' }>,
-  feed: PlanFeed,
-): Promise<boolean> {
-  const record = request.submission === null ? feed.latest : feed.bySubmission(request.submission)
-  if (record === null) {
-    await sendLast(channel, { type: 'no_plan' })
-    return false
-  }
-  feed.follow(channel, record, request.after)
-  return true
-}
-
+/** Aborts whatever plan runs here, or withdraws those that wait for agents. The client then hears how the plan ends. */
 async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }: ServeOptions): Promise<void> {
   const { plan, sequence, submissions } = mesh.status()
   if (sequence === 0 && submissions.length > 0) {
@@ -212,6 +205,7 @@ async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }
   else await channel.close()
 }
 
+/** Tells the core that a launcher has seen a member's process end. */
 function noteEnded(mesh: Mesh, peer: string, msAgo: number | undefined): void {
   const member = mesh.status().members.find((one) => one.peer === peer)
   if (member !== undefined) mesh.noteEvidence(member, { kind: 'gone', msAgo })
@@ -312,6 +306,7 @@ function send(channel: ClientChannel, document: NodeDocument): Promise<void> {
   return channel.send(document)
 }
 
+/** Waits for the leader's answer to a submission. */
 function outcomeOf(mesh: Mesh, submission: string): Promise<SubmitOutcome> {
   const { promise, resolve } = Promise.withResolvers<SubmitOutcome>()
   const stopListening = mesh.onEvent((event) => {

@@ -24,9 +24,9 @@ export interface StopOrder {
   readonly request: Extract<ClientRequest, { type: 'abort' }>
   readonly patienceMs: number
   /** If the agent can't be reached, it is tried again while this is true. A starved process may miss a handshake, and answer the next. */
-  readonly mayAnswer?: () => boolean
+  readonly mayAnswer: () => boolean
   /** Gets what the agent sends before its answer, such as its last work. */
-  readonly onDocument?: (document: NodeDocument) => void
+  readonly onDocument: (document: NodeDocument) => void
 }
 
 /** Sends an abort to single agents, and waits for each to stop. */
@@ -53,22 +53,17 @@ export class AgentStopper {
     using patience = new Scope().limit(patienceMs)
     const signal = AbortSignal.any([this.#over, patience.signal])
     const read = (document: NodeDocument): StopAnswer => {
-      const answer = answerIn(document)
-      if (answer === null) onDocument?.(document)
-      return answer
+      if (document.type === 'finished' || document.type === 'no_plan' || document.type === 'withdrawn') return document
+      onDocument(document)
+      return null
     }
-
     const askOnce = (): Promise<StopAnswer> => askPeer(this.#mesh, peer, request, signal, read).catch(() => null)
     let answer = await askOnce()
-    while (answer === null && mayAnswer?.() === true) {
+    while (answer === null && mayAnswer()) {
       await sleep(RETRY_AFTER_MS, undefined, { signal }).catch(() => {})
       if (signal.aborted) break
       answer = await askOnce()
     }
     return answer
   }
-}
-
-function answerIn(document: NodeDocument): StopAnswer {
-  return document.type === 'finished' || document.type === 'no_plan' || document.type === 'withdrawn' ? document : null
 }

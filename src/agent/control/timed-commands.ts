@@ -9,7 +9,7 @@ import type { CommandNews, ToldAction } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
 import type { Contact } from './contact.ts'
-import { leaderlessMaxMs } from './leaderless-limit.ts'
+import { leaderlessMaxMs } from './leaderless.ts'
 import type { PlanView } from './progress.ts'
 
 /** Whoever submits a plan has allowed its commands on their own host. */
@@ -31,7 +31,7 @@ interface CommandsOfStage {
   /** The same, from what agents have said. Late news would put it too late, so the earliest counts. */
   reportedEnd: number | null
   /** Starts each command of `before` that no agent has asked for yet, by its name. */
-  readonly unasked: Map<string, () => Promise<void>>
+  readonly unasked: Map<string, () => ReturnType<typeof runAtOnce>>
   /** By name. `begunAt`: by the engine's clock, ms; null if the command never ran, or is one of `before`. */
   readonly told: Map<string, { readonly action: ToldAction; readonly begunAt: number | null }>
 }
@@ -48,6 +48,7 @@ function newStage(sequence: number, startAt: number): CommandsOfStage {
   }
 }
 
+/** Tells whether any of the stage's duration is left. */
 function timeOf({ plannedEnd, reportedEnd }: CommandsOfStage): 'left' | 'over' | 'unknown' {
   const end = reportedEnd ?? plannedEnd
   if (end === null) return 'unknown'
@@ -64,8 +65,7 @@ function timingNow({ start, ended }: CommandsOfStage): { start: LoadStart; ended
  * reports their outcomes to its watchers, which tell the agents.
  */
 export class TimedCommands {
-  /** Gets sentences for the terminal: the output of a failed command that the results hide, and that a command starts unconfirmed. */
-  onNotice: (text: string) => void = () => {}
+  readonly #onNotice: (text: string) => void
   readonly #plan: Plan
   readonly #runId: string
   readonly #contact: Pick<Contact, 'isCurrent' | 'confirm'>
@@ -75,10 +75,17 @@ export class TimedCommands {
   /** Settles when the last command of `before` has ended. One that the agents have given up must not last into a later step. */
   #lastBefore: Promise<void> = Promise.resolve()
   #stage = newStage(0, 0)
-  /** Only set during a stage with commands. */
+  /** Repeats the news. Only set during a stage with commands. */
   #repeating: NodeJS.Timeout | undefined
 
-  constructor(plan: Plan, runId: string, contact: Pick<Contact, 'isCurrent' | 'confirm'>) {
+  /** `onNotice` gets sentences for the terminal: the output of a failed command that the results hide, and that a command starts unconfirmed. */
+  constructor(
+    plan: Plan,
+    runId: string,
+    contact: Pick<Contact, 'isCurrent' | 'confirm'>,
+    onNotice: (text: string) => void,
+  ) {
+    this.#onNotice = onNotice
     this.#contact = contact
     this.#plan = plan
     this.#runId = runId
@@ -91,6 +98,7 @@ export class TimedCommands {
     return () => this.#watchers.delete(tell)
   }
 
+  /** Gives the watchers all news of the running stage's commands. */
   #tell(): void {
     if (this.#repeating === undefined || this.#cancel.signal.aborted) return
     const { sequence, start, told } = this.#stage
@@ -129,34 +137,39 @@ export class TimedCommands {
       context: { ...where, agent: SUBMITTER, agentIndex: 0, agents, seed: 0 },
       containment: OWN_HOST,
       signal: this.#cancel.signal,
-      host: { inherited: userEnvironment(), onHiddenOutput: (text: string) => this.onNotice(text) },
-    }
-    const note = (action: ToldAction, begunAt: number | null): void => {
-      stage.told.set(action.name, { action, begunAt })
-      this.#tell()
+      host: { inherited: userEnvironment(), onHiddenOutput: this.#onNotice },
     }
 
-    for (const { on, ...own } of planned.before ?? []) {
-      if (on !== null) continue
-      stage.unasked.set(own.name, async () => note({ ...(await runAtOnce(own, options)), hasEnded: true }, null))
-      this.#repeat()
-    }
-    for (const { on, ...own } of planned.during ?? []) {
-      if (on !== null) continue
-      let begunAt: number | null = null
-      const onBegun = (): void => {
-        begunAt = now()
-        note({ name: own.name, atMs: own.atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
-      }
-      const done = this.#untilDue(stage, own).then(() => runAction(own, { ...options, ...timingNow(stage), onBegun }))
-      this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
-      this.#repeat()
-    }
+    const before = planned.before?.filter(({ on }) => on === null) ?? []
+    const during = planned.during?.filter(({ on }) => on === null) ?? []
+    for (const { on: _, ...command } of before) stage.unasked.set(command.name, () => runAtOnce(command, options))
+    for (const { on: _, ...command } of during) this.#actions.push(this.#runWhenDue(stage, command, options))
+
+    if (before.length + during.length > 0) this.#repeating = setInterval(() => this.#tell(), COMMAND_NEWS_MS).unref()
     this.#tell()
   }
 
-  #repeat(): void {
-    this.#repeating ??= setInterval(() => this.#tell(), COMMAND_NEWS_MS).unref()
+  /** Runs a command of `during` at its time, and tells the agents when it begins and when it has ended. */
+  async #runWhenDue(
+    stage: CommandsOfStage,
+    command: Omit<PlannedCommand, 'on'>,
+    options: Parameters<typeof runAtOnce>[1],
+  ): Promise<void> {
+    const { name, atMs } = command
+    let begunAt: number | null = null
+    const onBegun = (): void => {
+      begunAt = now()
+      this.#note(stage, { name, atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
+    }
+
+    await this.#untilDue(stage, command)
+    const action = await runAction(command, { ...options, ...timingNow(stage), onBegun })
+    this.#note(stage, { ...action, hasEnded: true }, begunAt)
+  }
+
+  #note({ told }: CommandsOfStage, action: ToldAction, begunAt: number | null): void {
+    told.set(action.name, { action, begunAt })
+    this.#tell()
   }
 
   /** Starts a command of `before`, unless it was asked for already. */
@@ -167,12 +180,10 @@ export class TimedCommands {
 
     stage.unasked.delete(name)
     this.#lastBefore = this.#lastBefore.then(async () => {
-      if (await this.#isStillOpen(stage)) return await run()
-
-      // An agent waits for an outcome for as long as it hears this process.
-      const action = { name, atMs: 0, ms: 0, exitCode: null, reason: UNCONFIRMED, hasEnded: true }
-      stage.told.set(name, { action, begunAt: null })
-      this.#tell()
+      // A command that doesn't run needs an outcome too, because an agent waits for one as long as it hears this process.
+      const unconfirmed = { name, atMs: 0, ms: 0, exitCode: null, reason: UNCONFIRMED }
+      const action = (await this.#isStillOpen(stage)) ? await run() : unconfirmed
+      this.#note(stage, { ...action, hasEnded: true }, null)
     })
     this.#actions.push(this.#lastBefore)
   }
@@ -231,7 +242,7 @@ export class TimedCommands {
       if (isRunning === 'no') stage.reportedEnd = 0
       if (timeOf(stage) === 'left' && this.#mayHaveFault(stage, atMs)) {
         const doubt = 'no agent confirms that the stage still runs, so the plan may have been aborted'
-        return this.onNotice(`starting the command ${name}, although ${doubt}; Ctrl-C stops the commands`)
+        return this.#onNotice(`starting the command ${name}, although ${doubt}; Ctrl-C stops the commands`)
       }
       await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
     }

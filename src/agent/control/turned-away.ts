@@ -41,13 +41,8 @@ export class TurnedAwayList {
   }
 }
 
-function entryOf({
-  reason,
-  from,
-  got,
-  agent,
-  isOtherRelease,
-}: Extract<MeshEvent, { type: 'refused' }>): TurnedAway | null {
+function entryOf(event: Extract<MeshEvent, { type: 'refused' }>): TurnedAway | null {
+  const { reason, from, got, agent, isOtherRelease } = event
   if (reason === 'handshake') return { who: hostIn(from).slice(0, TEXT_MAX), why: 'secret', got: '' }
   if (agent === undefined) return null
   return { who: agent, why: isOtherRelease ? 'version' : 'run', got: got.slice(0, TEXT_MAX) }

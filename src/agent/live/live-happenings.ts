@@ -9,7 +9,8 @@ import { knownSpanOf } from '../../results/reports/processes.ts'
 import type { Row } from '../../work/results/rows.ts'
 import type { Action } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
-import { type AgentView, reportSecondsOf } from '../control/progress.ts'
+import type { AgentView } from '../control/progress.ts'
+import { reportSecondsOf } from '../control/totals.ts'
 
 /** Of what the reports of all agents show, the longest are kept. Each agent has its share, but at least the second number. */
 const HEARD_MAX = 20_000
@@ -22,6 +23,7 @@ interface Process {
   /** It is known to have worked between these times of the load. */
   fromMs: number
   untilMs: number
+  /** From its progress reports. */
   heard: Happening[]
   /** From its last edition, which knows the time up to `toldMs`. */
   told: readonly Happening[]
@@ -54,11 +56,8 @@ export class StageHappenings {
     const agents = [agent]
     if (waiting !== undefined) {
       const fromMs = Math.max(0, nowMs - waiting.pausedMs)
-      this.#extend(
-        process.heard,
-        { kind: 'pause', agents, op: waiting.kinds[0] ?? null, fromMs, ms: nowMs - fromMs },
-        0,
-      )
+      const pause = { kind: 'pause', agents, op: waiting.kinds[0] ?? null, fromMs, ms: nowMs - fromMs } as const
+      this.#extend(process.heard, pause, 0)
     }
     if (work !== null && work.errors > 0) {
       const fromMs = 1000 * work.from
@@ -119,7 +118,7 @@ export class StageHappenings {
     })
   }
 
-  /** An edition and the reports after it may both know of one stall. Their parts overlap, so they become one event. */
+  /** Returns a process's happenings: those of its edition, and those heard after it. Both may have a part of one stall, which are joined later. */
   #seenBy({ heard, told, toldMs, untilMs }: Process, isWorking: boolean): Happening[] {
     const later = heard.flatMap((one): Happening[] => {
       const fromMs = one.kind === 'pause' ? one.fromMs : Math.max(one.fromMs, toldMs)
@@ -154,10 +153,8 @@ export class StageHappenings {
 
     if (list.length >= this.#heardMax) {
       const shortestMs = Math.min(...list.map(({ ms }) => ms))
-      list.splice(
-        list.findIndex(({ ms }) => ms === shortestMs),
-        1,
-      )
+      const shortest = list.findIndex(({ ms }) => ms === shortestMs)
+      list.splice(shortest, 1)
     }
     list.push(next)
   }

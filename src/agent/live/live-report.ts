@@ -21,7 +21,8 @@ import { compareNames } from '../../shared/names.ts'
 import { sum } from '../../shared/numbers.ts'
 import { now as clock } from '../../shared/system/clock.ts'
 import { percentileOf } from '../../work/results/fine-histogram.ts'
-import { type AgentView, doneShare, tellingP99Ns, timeShare, totalsOf } from '../control/progress.ts'
+import type { AgentView } from '../control/progress.ts'
+import { doneShare, tellingP99Ns, timeShare, totalsOf } from '../control/totals.ts'
 import type { Documents } from './hub.ts'
 import { ALL } from './live-samples.ts'
 import type { MissedEditions } from './missed-editions.ts'
@@ -95,9 +96,10 @@ export function planNow(
   // A listing or an arming may come before the load. After `--attach`, only an edition says when that began.
   const loadAt = view.loadAt ?? openedAt
   const toldFrom = live.startedAt === null ? 0 : (live.startedAt - (loadAt - openedAt) - report.origin) / 1000
+  // All times of the page are seconds since the report's origin. The stage begins at `from`.
   const from = Math.max(toldFrom, report.stages.at(-1)?.to ?? 0)
-  const seconds = (at: number) => from + Math.max(0, at - openedAt) / 1000
-  const whole = { sequence, from, to: seconds(now), text: stage.name }
+  const secondsAt = (at: number) => from + Math.max(0, at - openedAt) / 1000
+  const whole = { sequence, from, to: secondsAt(now), text: stage.name }
   const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
   const killed = live.happenings.killed().union(goneByKill(watched.summary()))
   const { slow, byName, blindness } = troublesOf(view, stage, live.samples, now, killed, source)
@@ -114,8 +116,8 @@ export function planNow(
     planned: stage,
     agents,
     awaited,
-    from: seconds(loadAt),
-    startAt: report.origin + 1000 * seconds(loadAt),
+    from: secondsAt(loadAt),
+    startAt: report.origin + 1000 * secondsAt(loadAt),
     seconds: (now - loadAt) / 1000,
     // The last readings of the stage before may have come after its report was made.
     machinesIn: (own) =>
@@ -138,12 +140,12 @@ export function planNow(
     ...(latencies && { latency: { p50Us: latencyAt(50), p99Us: latencyAt(99) } }),
     slow,
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, byTime, byName.get(agent.name))) },
-    lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt), killed)),
+    lanes: agents.map((agent) => laneOf(agent, whole, secondsAt(changedAt.get(agent.peer) ?? openedAt), killed)),
     series,
     total: series && totalOf(series),
     ...(machines && { machines }),
     ...(missing.size > 0 && {
-      averagedUntil: seconds(loadAt) + Math.max(...missing.values()),
+      averagedUntil: secondsAt(loadAt) + Math.max(...missing.values()),
       averagedAgents: missing.size,
     }),
     events: shownEvents([...earlier, ...events], { leftOut, agents: agents.length, stageNames }),
@@ -161,16 +163,17 @@ function goneByKill({ stages }: RunSummary): Set<string> {
   return gone
 }
 
+/** Returns the series with only the line of all agents together. */
 function totalOf({ total: { histograms: _, ...line }, ...series }: StageSeries): StageSeries {
   return { ...series, agents: [{ ...line, name: ALL }], total: line }
 }
 
-/** Its next report will add to the total. */
+/** Tells whether an agent's next report will add to the total, so that the lines must wait for it. */
 function isAwaited({ state, progress }: AgentView, trouble: Trouble | undefined): boolean {
   return state === 'working' && !isUnheard(trouble) && progress?.seconds !== 0 && progress?.isOver !== true
 }
 
-/** `whole`: the stage up to now. `stopped`: when the agent stopped running, if it has. */
+/** Returns an agent's row in the timeline. `whole`: the stage up to now. `stopped`: when the agent stopped running, if it has. */
 function laneOf(
   { name, state }: AgentView,
   whole: Omit<Span, 'kind'>,
@@ -198,7 +201,7 @@ function laneOf(
     : { name, spans: spans.dead, marks: [{ kind: 'lost', at: stopped, text: 'lost' }] }
 }
 
-/** `byTime`: share of the stage's duration that has passed. */
+/** Returns an agent's row in the table of the running stage. `byTime`: share of the stage's duration that has passed. */
 function openAgent(agent: AgentView, byTime: number | null, trouble: Trouble | undefined): OpenAgent {
   const { name, state, progress } = agent
   if (progress === null) return { name, state, progress: null, ...(trouble && { trouble }) }

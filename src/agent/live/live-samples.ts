@@ -8,7 +8,7 @@ import { sum } from '../../shared/numbers.ts'
 import { type FineHistogram, sumOfHistograms } from '../../work/results/fine-histogram.ts'
 import { EMPTY_SAMPLE, type PerfSample, type Row } from '../../work/results/rows.ts'
 import type { StageProgress } from '../../work/types.ts'
-import { reportSecondsOf } from '../control/progress.ts'
+import { reportSecondsOf } from '../control/totals.ts'
 import { JITTER, LiveRows } from './live-rows.ts'
 
 /** The most rows of one line, and of all lines together. The page gets all of them every second. */

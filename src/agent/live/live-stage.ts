@@ -60,6 +60,7 @@ export class LiveStage {
   readonly #onMissedRow: (row: MachineRow) => void
   /** What the last edition says about its kind. */
   #facts: KindValues = {}
+  /** The last course, and until when it is used again. */
   #kept: { readonly course: Course; readonly restUntil: number } | null = null
 
   /** `onMissedRow` gets what the agents' hosts did, when their editions fill a gap. */
@@ -119,16 +120,8 @@ export class LiveStage {
     const isTimed = planned.isChore !== true && planned.expectedSeconds !== null
     const hasEvenLoad = isTimed && !FINDINGS.some((kind) => kind.setsOwnPace?.(this.#facts, planned.type))
     const missing = this.#missing(agents, seconds)
-    const isComplete = missing.size === 0
-    const trends =
-      hasEvenLoad && isComplete
-        ? trendsBetweenLosses(
-            rows.filter(({ warm }) => !warm),
-            known,
-            startAt,
-          )
-        : []
-
+    const measured = rows.filter(({ warm }) => !warm)
+    const trends = hasEvenLoad && missing.size === 0 ? trendsBetweenLosses(measured, known, startAt) : []
     const series = samples.series(sequence, from, until)
     return {
       series,
@@ -139,7 +132,7 @@ export class LiveStage {
     }
   }
 
-  /** Besides those with gaps, an agent may have worked and stopped before anybody listened. */
+  /** Returns the agents whose past is missing: those with gaps, and those that may have worked and stopped before anybody listened. */
   #missing(agents: readonly AgentView[], seconds: number): Map<string, number> {
     const { samples, members } = this
     const unknown = agents.filter(
@@ -151,6 +144,7 @@ export class LiveStage {
     ])
   }
 
+  /** Gives an edition to the happenings and the samples, whose gaps it may fill. */
   #readEdition({ report, samples }: HeldEdition): void {
     const content = ifReadable(decodeReport, report.payload)
     // An edition from before the load has no samples.

@@ -1,5 +1,3 @@
-/** The pages of a command. It has all its news from the feed of the one agent that it follows at a time, so hosts need no further port. */
-
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, PlanStatus } from '../../barrier/mod.ts'
 import type { Outline } from '../../criteria/mod.ts'
@@ -8,10 +6,11 @@ import type { MachineHistory } from '../../results/machines/history.ts'
 import type { Observation, PlanEnd, ResultFolder } from '../../results/mod.ts'
 import { compareNames } from '../../shared/names.ts'
 import { now } from '../../shared/system/clock.ts'
-import { type AskedMesh, agentsOf, askPeer } from '../control/ask-peers.ts'
+import { type AskedMesh, agentsOf, askStatus } from '../control/ask-peers.ts'
 import { type NodeDocument, type PeerStatus, SILENCE_MAX_MS } from '../control/client-protocol.ts'
 import { isDecided } from '../control/plan-ends.ts'
-import { type AgentView, silentAfterMs } from '../control/progress.ts'
+import type { AgentView } from '../control/progress.ts'
+import { silentAfterMs } from '../control/totals.ts'
 import { Pages, type PagesOptions } from './pages.ts'
 import { type Answer, type HttpServer, plainTextAnswer } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
@@ -56,16 +55,19 @@ export class CommandPages implements Standpoint {
   #currentAt: number | null = null
   /** When the last document came. It is by the wall clock, because the other one stands still while a laptop sleeps. */
   #heardAt: number | null = null
-  /** Kept in case the later ones are overruled. */
+  /** The decisions and the outline are kept, so that `overruled` can show the plan again. */
   #decisions: DecisionDocument[] = []
   #outline: Outline | null = null
   /** Each agent that is followed tells all that it has observed, also the elections that are known. */
   readonly #observed = new Map<string, NodeDocument>()
+  /** The agent that has sent the last document. */
   #followed: PeerInfo | null = null
   #term = 0
+  /** The newest question for /status, and the last answer that any has got. */
   #status: { readonly askedAt: number; readonly answer: Promise<PeerStatus | null> } | null = null
   #lastStatus: PeerStatus | null = null
   #isOver = false
+  /** False while the counters may be too low: see `#hasCaughtUp`. */
   #isCaughtUp: boolean
   /** When the last two scrapes were answered. */
   #scrapedAt: readonly number[] = []
@@ -149,7 +151,9 @@ export class CommandPages implements Standpoint {
 
     this.#isOver = true
     this.#pages.take({ type: 'finished', plan: start.decision.plan, status, ending, unilateral })
-    const answer = this.#askStatus().then((fresh) => fresh ?? (this.#lastStatus && ended(this.#lastStatus, status)))
+    const answer = this.#askStatus().then(
+      (fresh) => fresh ?? (this.#lastStatus && statusAfterEnd(this.#lastStatus, status)),
+    )
     this.#status = { askedAt: performance.now(), answer }
   }
 
@@ -186,6 +190,7 @@ export class CommandPages implements Standpoint {
     this.#pages.close()
   }
 
+  /** Waits for the next scrape if the last two let one expect it, but not much longer than it is due. */
   async #nextScrape(): Promise<void> {
     const [before, last] = this.#scrapedAt
     if (before === undefined || last === undefined || last - before > SCRAPE_GAP_MAX_MS) return
@@ -194,6 +199,7 @@ export class CommandPages implements Standpoint {
     while (this.#scrapedAt[1] === last && performance.now() < dueAt) await sleep(POLL_MS)
   }
 
+  /** Answers a scrape once the counters are current, and saves them for a command that attaches later. */
   async #scrape(read: () => Promise<Answer>): Promise<Answer> {
     for (const end = performance.now() + SCRAPE_WAIT_MS; !this.#hasCaughtUp(); await sleep(POLL_MS)) {
       if (performance.now() > end)
@@ -225,7 +231,7 @@ export class CommandPages implements Standpoint {
   /** Returns the name of the first agent. It stands for the command, so that labels stay the same when another agent is followed. */
   name(): string {
     const agents = this.#pages.watch.shown?.view.agents.map(({ name }) => name) ?? this.#options.names
-    return (agents.length > 0 ? agents : this.#met().map(({ name }) => name)).toSorted(compareNames)[0] ?? ''
+    return (agents.length > 0 ? agents : this.#knownAgents().map(({ name }) => name)).toSorted(compareNames)[0] ?? ''
   }
 
   source(): string {
@@ -234,7 +240,7 @@ export class CommandPages implements Standpoint {
 
   /** Returns the agents of the run. The command has links to only a few, so in a plan the leader's word says who is there. */
   peers(): ReturnType<Standpoint['peers']> {
-    const met = this.#met()
+    const met = this.#knownAgents()
     const view = this.#pages.watch.shown?.view
     if (view === undefined) return met
 
@@ -279,28 +285,26 @@ export class CommandPages implements Standpoint {
 
   async #askStatus(): Promise<PeerStatus | null> {
     const { mesh } = this.#options
-    const peer = this.#followed ?? this.#met().find(({ connected }) => connected)
+    const peer = this.#followed ?? this.#knownAgents().find(({ connected }) => connected)
     if (mesh === null || peer === undefined) return null
 
-    const read = (answer: NodeDocument): PeerStatus | null => (answer.type === 'status' ? answer.status : null)
-    // The page says that nobody answers.
-    const status = await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(STATUS_TIMEOUT_MS), read).catch(
-      () => null,
-    )
+    const status = await askStatus(mesh, peer, STATUS_TIMEOUT_MS)
     this.#lastStatus = status ?? this.#lastStatus
     return status
   }
 
-  #met(): PeerInfo[] {
+  /** Returns the agents that this command has had a connection to, or has heard of. */
+  #knownAgents(): PeerInfo[] {
     return this.#options.mesh === null ? [] : agentsOf(this.#options.mesh)
   }
 }
 
-function ended({ work: _, core, plan, ...rest }: PeerStatus, status: PlanStatus): PeerStatus {
+/** Returns an earlier status as it would be after the plan's end. */
+function statusAfterEnd({ work: _, core, plan, ...rest }: PeerStatus, status: PlanStatus): PeerStatus {
   return { ...rest, core: { ...core, plan: null }, plan: plan && { ...plan, status } }
 }
 
-/** All agents see the same elections, each at its own time. */
+/** Returns a key that is equal for repeats of an observation. All agents see the same elections, each at its own time. */
 function keyOf({ event, name, term, by, at }: Observation): string {
   return JSON.stringify(term === null ? [event, name, by, at] : [event, name, term])
 }

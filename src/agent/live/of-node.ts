@@ -4,24 +4,20 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { now } from '../../shared/system/clock.ts'
 import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
-import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
+import { agentProgressSchema } from '../control/feed.ts'
 import { observationOf } from '../control/observations.ts'
-import type { LogEvent } from '../events.ts'
+import type { Observer } from '../observer.ts'
 import { Pages, type PagesOptions } from './pages.ts'
 import type { HttpServer } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
-import type { RunWatch } from './watch.ts'
 
 export interface NodePagesOptions extends Omit<PagesOptions, 'standpoint' | 'scrape'> {
   readonly mesh: Mesh
   readonly status: () => PeerStatus
 }
 
-export interface NodePages extends Pick<RunWatch, 'outline' | 'editions' | 'undelivered'> {
-  /** The node's log says where the results of a plan are. */
-  log(event: LogEvent): void
-  /** Progress of this node itself; the mesh's events have that of the others. */
-  progress(progress: AgentProgress): void
+export interface NodePages
+  extends Required<Pick<Observer, 'log' | 'progress' | 'outline' | 'editions' | 'undelivered'>> {
   /** Resolves after `lingerMs`, and once no live page has been open for a moment. */
   unread(lingerMs: number): Promise<void>
   close(): void
@@ -54,7 +50,7 @@ export function openNodePages(server: HttpServer, { mesh, status, ...options }: 
 
   return {
     log(event) {
-      // The next plan may begin while the results are written.
+      // The log says where the results are. The next plan may begin while they are written.
       if (event.event === 'run.finished' && event.plan === pages.watch.plan?.view.plan)
         pages.watch.resultsDir = event.results || null
     },

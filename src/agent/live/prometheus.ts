@@ -1,4 +1,7 @@
-/** The metrics of a node or a command for Prometheus. */
+/**
+ * The metrics of a node or a command for Prometheus. Documents and progress only raise counters. Each scrape then fills all samples anew,
+ * from those counters and from the watched plan, and the library formats them.
+ */
 
 import prom from '@prometheus-io/client'
 import { z } from 'zod'
@@ -8,7 +11,8 @@ import { now as clock } from '../../shared/system/clock.ts'
 import { BIN_BOUNDS_NS } from '../../work/results/latency-bins.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
-import { type AgentState, silentAfterMs } from '../control/progress.ts'
+import type { AgentState } from '../control/progress.ts'
+import { silentAfterMs } from '../control/totals.ts'
 import { type FamilyKey, families } from './families.ts'
 import type { LiveOptions } from './live-report.ts'
 import type { ShownPlan } from './watch.ts'
@@ -163,6 +167,7 @@ export class Metrics {
     if (!this.#hasEnded && status !== 'running') this.#plans[status] += 1
   }
 
+  /** Begins to count another plan. */
   #follow(uid: string): void {
     if (uid === this.#uid || uid === this.#uidBefore) return
     this.#uidBefore = this.#uid
@@ -171,6 +176,7 @@ export class Metrics {
     this.#work.beginPlan()
   }
 
+  /** Raises the agents' counters to their results in the finished stages. */
   #countResults(): void {
     const watched = this.#options.watch.plan
     if (watched?.uid !== this.#uid) return
@@ -217,10 +223,8 @@ export class Metrics {
     if (watched === null) return
     this.#fillAgents(watched, isChosen, isLoadKnown)
     const summary = watched.summary()
-    this.#fillStages(
-      stages === 'all' ? summary : { ...summary, stages: summary.stages.slice(-FINISHED_STAGES) },
-      isChosen,
-    )
+    const finished = stages === 'all' ? summary.stages : summary.stages.slice(-FINISHED_STAGES)
+    this.#fillStages({ ...summary, stages: finished }, isChosen)
     this.#fillAnswers(summary)
     if (watched.uid !== this.#uid || !isLoadKnown) return
     this.#fillLatencies(watched, this.#work.latencies(isChosen, stages === 'all' ? Infinity : RECENT_STAGES, now))
@@ -328,8 +332,7 @@ export class Metrics {
 
   /** `suffix`: for the parts of histograms and summaries. */
   #set(key: FamilyKey, value: number, labels: Labels = {}, suffix = ''): void {
-    const samples = this.#samples.get(key) ?? new Map<string, object>()
+    const samples = this.#samples.getOrInsertComputed(key, () => new Map())
     samples.set(suffix + JSON.stringify(labels), { metricName: families[key].name + suffix, labels, value })
-    this.#samples.set(key, samples)
   }
 }

@@ -102,9 +102,8 @@ async function listen(server: Server, host: string, port: number): Promise<Addre
 async function close(server: Server): Promise<void> {
   const closed = new Promise<void>((resolve) => server.close(() => resolve()))
   server.closeIdleConnections()
-  const timer = setTimeout(() => server.closeAllConnections(), LAST_ANSWERS_MS)
+  using _limit = setTimeout(() => server.closeAllConnections(), LAST_ANSWERS_MS)
   await closed
-  clearTimeout(timer)
 }
 
 interface Site {

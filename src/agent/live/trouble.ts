@@ -6,7 +6,8 @@ import { slowAgentsNow, type Trouble } from '../../report/mod.ts'
 import { KILLED } from '../../shared/deeds.ts'
 import { formatChange, formatNanoseconds, formatSeconds, plural, withoutZeros } from '../../shared/format.ts'
 import { medianOf } from '../../shared/numbers.ts'
-import { type AgentView, type PlanView, type StageView, silentAfterMs } from '../control/progress.ts'
+import type { AgentView, PlanView, StageView } from '../control/progress.ts'
+import { silentAfterMs } from '../control/totals.ts'
 import { RECENT_SECONDS, type StageSamples } from './live-samples.ts'
 
 /** At a fixed rate, a slow host keeps up, and only its latency shows it: at this many times that of the median host. */

@@ -37,12 +37,13 @@ export class RunWatch {
   resultsDir: string | null = null
   /** Why the last plan didn't start. The next start clears it. */
   startFailure: string | null = null
+  /** The results that a command has written or fetched. They replace the watched plan. */
   #concluded: ShownPlan | null = null
+  /** A node's own store of editions, which may come before the start of its plan. */
   #held: { readonly uid: string; readonly editions: Editions } | null = null
   readonly #runId: string
   readonly #onChange: () => void
 
-  /** `onChange` is called with each new revision. */
   constructor(runId: string, onChange: () => void) {
     this.#runId = runId
     this.#onChange = onChange
@@ -188,6 +189,7 @@ export class WatchedPlan implements ShownPlan {
     return { status: 'running' as const, ending: null, ...this.view.end, unilateral: this.view.unilateral }
   }
 
+  /** Adds an agent's report to the view and the lines of the stage, and its host's counters to `machines`. */
   progress(peer: string, { sequence, progress, latencies, row = '', host }: AgentProgress, now: number): void {
     this.view = views.withProgress(this.view, peer, sequence, progress, now)
     const name = this.#names.get(peer)
@@ -227,34 +229,32 @@ export class WatchedPlan implements ShownPlan {
       case 'editions':
         for (const edition of document.editions) this.#told.add(edition)
         return false
-      case 'leader':
-        this.view = views.withLeader(this.view, document.name)
-        return false
-      case 'alive':
-        this.view = views.withLeaderless(this.view, document.leaderless)
-        return false
       default:
+        this.view = views.withNews(this.view, document)
         return false
     }
   }
 
+  /** Begins the stage that follows a decision. */
   #decided(decided: Decided, now: number): void {
+    const { decision, unilateral } = decided
     this.addLater((results) => {
       for (const one of inWholeRun(results.start, decided)) results.add(one.decision, one.unilateral, one.waitedMs)
     })
-    this.view = views.withDecision(this.view, decided.decision, decided.unilateral, now)
-    this.stage = new LiveStage(
-      this.view.sequence,
-      decided.decision.members.map(({ name }) => name),
-      (row) => this.machines.clients.add(row),
-    )
-    if (decided.decision.kind !== 'abort') this.#releasedAt = decided.decision.startAt
-    if (decided.decision.kind !== 'abort') this.machines.cutAt(decided.decision.startAt)
-    this.#told.settle(decided.decision)
+    this.view = views.withDecision(this.view, decision, unilateral, now)
+
+    const names = decision.members.map(({ name }) => name)
+    this.stage = new LiveStage(this.view.sequence, names, (row) => this.machines.clients.add(row))
+    if (decision.kind !== 'abort') {
+      this.#releasedAt = decision.startAt
+      this.machines.cutAt(decision.startAt)
+    }
+    this.#told.settle(decision)
     this.changedAt.clear()
-    for (const { peer, name } of decided.decision.members) this.#names.set(peer, name)
+    for (const { peer, name } of decision.members) this.#names.set(peer, name)
   }
 
+  /** Notes which agents are silent, and when each has stopped working. */
   #noteStates(now: number): void {
     this.stage.happenings.noteSilent(this.view.agents, now - (this.view.loadAt ?? this.view.openedAt))
     for (const { peer, state } of this.view.agents) {

@@ -11,7 +11,7 @@ import { timedIn } from '../../work/results/stats.ts'
 import type { LatencyBins } from '../../work/types.ts'
 import { latenciesSchema, OPS_MAX } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
-import { reportSecondsOf } from '../control/progress.ts'
+import { reportSecondsOf } from '../control/totals.ts'
 import { isOutdated } from './live-samples.ts'
 
 /** Limit on label values; further agents aren't counted. */
@@ -83,11 +83,8 @@ class AgentInStage {
 
     const all = [...this.processes.values()]
     const work = all.reduce((soFar: readonly number[], { total }) => added(soFar, total), [])
-    this.raise(
-      work,
-      all.flatMap(({ latencies }) => latencies),
-      rise,
-    )
+    const latencies = all.flatMap((one) => one.latencies)
+    this.raise(work, latencies, rise)
   }
 
   raise(work: readonly number[], latencies: readonly LatencyBins[], rise: Rise): void {
@@ -105,6 +102,7 @@ class AgentInStage {
   }
 }
 
+/** Returns a histogram as a list of counters: the total time, and then the operations below each bound. */
 function countersOf({ totalNs, first, counts }: LatencyBins): number[] {
   const below: number[] = []
   for (let bin = 0; bin <= BIN_BOUNDS_NS.length; bin++) below.push((below.at(-1) ?? 0) + (counts[bin - first] ?? 0))
@@ -229,6 +227,7 @@ export class WorkTally {
   }
 }
 
+/** Adds two lists of counters, position by position. */
 function added(soFar: readonly number[], more: readonly number[]): number[] {
   return more.map((value, at) => value + (soFar[at] ?? 0))
 }

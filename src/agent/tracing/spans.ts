@@ -60,8 +60,6 @@ export class PlanSpans {
         return
       case 'run.finished':
         return this.#finished(event)
-      default:
-        return
     }
   }
 
@@ -88,17 +86,8 @@ export class PlanSpans {
     this.#plan.stage = { span, at }
   }
 
-  #stageFinished({
-    sequence,
-    stage,
-    status,
-    ops,
-    bytes,
-    errors,
-    seconds,
-    reason,
-    code,
-  }: Event<'stage.finished'>): void {
+  #stageFinished(event: Event<'stage.finished'>): void {
+    const { sequence, stage, status, ops, bytes, errors, seconds, reason, code } = event
     const plan = this.#plan
     if (plan === null) return
     const at = plan.stage?.at ?? now()

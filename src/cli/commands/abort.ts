@@ -1,8 +1,3 @@
-/**
- * `paceline abort`: asks the members to abort the running plan, and waits until it has ended. If no plan is running, cancels
- * one that is waiting for agents.
- */
-
 import { type AbortOutcome, askMembers, unconfirmedOf } from '../../agent/control/abort-members.ts'
 import { isDecided } from '../../agent/control/plan-ends.ts'
 import { STOPPED_ALONE, someOf } from '../../barrier/mod.ts'
@@ -92,8 +87,7 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   if (saved?.secret == null) return null
 
   const { launcherOfSaved } = await import('../launch/launchers.ts')
-  const { findRun } = await import('../launch/remote/find-run.ts')
-  const { joinOnHosts } = await import('../launch/remote/hosted-run.ts')
+  const { findRun, joinOnHosts } = await import('../launch/remote/find-run.ts')
   const run = { ...saved, secret: saved.secret }
   const abortOn = async (some: readonly PeerFolder[], stop?: AbortSignal): Promise<AbortOutcome> =>
     await abortIn(joinOnHosts(some, run, stop), reason)

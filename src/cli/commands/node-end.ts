@@ -2,7 +2,7 @@
 
 import { addAbortListener, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Agent, warn } from '../../agent/agent.ts'
+import type { Agent } from '../../agent/agent.ts'
 import type { PlanFeed } from '../../agent/control/feed.ts'
 import { isDecided } from '../../agent/control/plan-ends.ts'
 import { untilClientsLeft } from '../../agent/last-clients.ts'
@@ -110,7 +110,7 @@ async function leaveAfterPlan(node: EndingNode): Promise<void> {
   await leavePatiently(node)
 
   // A command that stops this peer removes the folders itself.
-  const removing = removeOwnFolders(node).catch((error) => warn(observers, "Could not remove the run's folder", error))
+  const removing = removeOwnFolders(node).catch((error) => observers.warn("Could not remove the run's folder", error))
   await untilAborted(stopped, removing)
 }
 

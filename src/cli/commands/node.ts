@@ -1,7 +1,7 @@
 /** `paceline node`: starts one peer of a run, with its agent. `node-end.ts` says when and how it leaves. */
 
 import { hostname } from 'node:os'
-import { type AgentOptions, startAgent, warn } from '../../agent/agent.ts'
+import { Agent, type AgentOptions } from '../../agent/agent.ts'
 import { PlanFeed } from '../../agent/control/feed.ts'
 import { peerStatus, serveClients } from '../../agent/control/serve-clients.ts'
 import { TurnedAwayList } from '../../agent/control/turned-away.ts'
@@ -138,7 +138,7 @@ function takePart({ command, mesh, observers, containment, web, local }: Parts):
   const turnedAway = new TurnedAwayList()
   mesh.onEvent((event) => turnedAway.note(event))
 
-  const tellDefect = (what: string) => (error: unknown) => warn(observers, what, error)
+  const tellDefect = (what: string) => (error: unknown) => observers.warn(what, error)
   const served = {
     mesh,
     feed,
@@ -162,7 +162,7 @@ function takePart({ command, mesh, observers, containment, web, local }: Parts):
   if (pages !== undefined) observers.add(pages)
 
   if (command.once) declareSinglePlan()
-  const agent = startAgent({
+  const agent = new Agent({
     mesh,
     runId: command.runId,
     containment,

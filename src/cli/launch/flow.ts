@@ -13,7 +13,7 @@ import { checkCommandsHaveAgents } from '../session/unrun-commands.ts'
 import { endRun, sayAftermath } from './end-run.ts'
 import type { Leaving } from './leave.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
-import type { Answer } from './remote/launcher.ts'
+import type { Answer, NewRun } from './remote/launcher.ts'
 import { startServers } from './servers/start-servers.ts'
 
 /** Long, because the hosts may be busy starting all the peers. */
@@ -54,11 +54,7 @@ export interface Caller extends Pick<SessionOptions, 'stop' | 'onView' | 'noted'
   readonly onEnd?: (end: Outcome, runId: string) => void
 }
 
-interface Run {
-  readonly command: Options<'run'>
-  readonly runId: string
-  readonly plan: Plan
-}
+type Run = Pick<NewRun, 'command' | 'runId' | 'plan'>
 
 /** Returns the run ID that the flags name, or else a new one that begins with `prefix`. */
 export function runIdOf({ cleanupRun, runId }: Options<'run'>, prefix: string): string {
@@ -72,21 +68,22 @@ export function runIdOf({ cleanupRun, runId }: Options<'run'>, prefix: string): 
 export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<Outcome> {
   const { command, runId } = run
   await using live = await startLiveView(command, { runId, isAttachable: !set.isHere })
-  const plan: { started: Answer } = { started: 'no' }
+  // `follow` keeps this up to date, because the peers must be left in the right way even if it throws.
+  const known: { started: Answer } = { started: 'no' }
 
   let heard: Heard
   try {
-    heard = await follow(set, { ...run, live }, caller, plan).catch(quitIfStopped)
+    heard = await follow(set, { ...run, live }, caller, known).catch(quitIfStopped)
   } catch (error) {
     live?.failed(error)
     const aftermath = newAftermath()
-    await set.leave({ started: plan.started, end: null, quit: quitFromNow(), aftermath })
+    await set.leave({ started: known.started, end: null, quit: quitFromNow(), aftermath })
     sayAftermath(aftermath)
     throw error
   }
 
   const outcome = await endRun(heard, {
-    started: plan.started,
+    started: known.started,
     leave: (leaving) => set.leave(leaving),
     tell: (end) => caller.onEnd?.(end, runId),
   })
@@ -108,7 +105,9 @@ async function follow(
   await using servers = await startServers(command, stop.orderly)
 
   const failed = new AbortController()
-  const onFailure = (error: unknown): void => void (known.started !== 'yes' && failed.abort(error))
+  const onFailure = (error: unknown): void => {
+    if (known.started !== 'yes') failed.abort(error)
+  }
   const peers = await unlessAborted(stop.orderly, set.start(stop, onFailure))
   const { plan = run.plan, names } = peers
   checkCommandsHaveAgents(plan, names)

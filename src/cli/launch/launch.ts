@@ -38,51 +38,42 @@ export interface MadePlan extends Pick<Launch, 'announcement'>, Partial<Pick<Lau
   readonly line?: string
 }
 
-interface Generated extends Omit<MadePlan, 'inputs'> {
-  /** Folders that only this run uses. The hosts of a launcher, or the tasks of srun, remove them at the end. */
-  readonly ownFolders: readonly string[]
-  /** `--resume` may go on with it, although the command has made it. */
-  readonly isResumable: boolean
+interface LaunchOptions extends Partial<MadePlan>, Partial<Pick<Launch, 'tell' | 'stop' | 'ownFolders'>> {
+  /** `--resume` may go on with the plan. Default: only if it comes from the user's file. */
+  readonly isResumable?: boolean
 }
 
 /**
  * Reads the plan file of `paceline run`, or takes the `text` that a command has generated, and runs that plan on the agents that the flags
  * choose. Returns the exit code.
  */
-export async function launch(
-  given: Options<'run'>,
-  {
-    text,
-    file = NO_FILE,
-    plan: parsed,
-    line,
-    inputs = [],
-    tell = tellEnd,
-    ownFolders = [],
-    announcement,
-    stop,
-    isResumable = text === undefined,
-  }: Partial<Omit<Launch, 'plan'> & Generated> = {},
-): Promise<number> {
+export async function launch(given: Options<'run'>, options: LaunchOptions = {}): Promise<number> {
+  const { text, line, announcement, stop, inputs = [], ownFolders = [], tell = tellEnd } = options
   checkFlags(given)
   if (text === undefined) await refuseTarget(given.plan)
+
   const command = await withFormerEndpoint(given)
-  const own = text ?? (await fittedExample(command))
-  const skipped = skippedTypes(command)
-  const read =
-    parsed ??
-    (own === null
-      ? await readPlanFile(command.plan, skipped, null, command.set)
-      : await planOfText(own, text === undefined ? command.plan : file, skipped, null, command.set))
+  const read = options.plan ?? (await readPlanOf(command, options))
   if (command.cleanupRun === null) checkAgentsAgree(command, read)
   // `paceline load` has shown the notes already, with the keys as they were typed.
   const shown = line === undefined ? withFlags(read, command) : { ...read, notices: [] }
   const plan = await withFactsFromResults(shown, command.plan, { ...command, isHere: runsHere(command) })
+  const isResumable = options.isResumable ?? text === undefined
   const noted = { note: { origin: { ...originOf(command, plan, inputs, isResumable), line } } }
 
   const requests = requestSettingsOf(plan).join(', ')
   const whole = announcement && requests ? `Requests use ${requests}.\n${announcement}` : announcement
-  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted, stop }, ownFolders)
+  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted, stop, ownFolders })
+}
+
+/** Parses the text that a command has generated, or else the plan file. A built-in example is first fitted to this machine. */
+async function readPlanOf(command: Options<'run'>, { text, file = NO_FILE }: LaunchOptions): Promise<Plan> {
+  const skipped = skippedTypes(command)
+  if (text !== undefined) return await planOfText(text, file, skipped, null, command.set)
+
+  const example = await fittedExample(command)
+  if (example !== null) return await planOfText(example, command.plan, skipped, null, command.set)
+  return await readPlanFile(command.plan, skipped, null, command.set)
 }
 
 /** The cleanup of a run may have that run's flags. It measures nothing, so it has no use for `--before-each`. */
@@ -126,13 +117,9 @@ function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly st
  * Runs a plan that has been read already: as a task of srun if this process is one, otherwise with the launcher that the flags choose.
  * Returns the exit code.
  */
-export async function launchPlan(
-  command: Options<'run'>,
-  launched: Launch,
-  ownFolders: readonly string[] = [],
-): Promise<number> {
-  if (!isSlurmTask(command)) return await runWithLauncher(command, launched, ownFolders)
-  return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched, ownFolders)
+export async function launchPlan(command: Options<'run'>, launched: Launch): Promise<number> {
+  if (!isSlurmTask(command)) return await runWithLauncher(command, launched)
+  return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
 }
 
 /** Users of other benchmarks name the storage where a plan belongs. */

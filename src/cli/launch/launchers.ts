@@ -1,4 +1,4 @@
-/** The table of launchers: all ways in which `paceline run` gets peers. */
+/** Chooses the way in which `paceline run` gets its peers: over SSH, from Slurm, from Kubernetes, or on this machine. */
 
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import { untilAborted } from '../../shared/system/at-most.ts'
@@ -13,80 +13,41 @@ import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts
 import { loadOpenRuns, type RunState } from './remote/run-state.ts'
 import { checkNotRunning } from './still-running.ts'
 
-/** A run as a launcher gets it. */
-interface Start extends NewRun {
-  /** Folders on the storage that only this run uses, and that its hosts remove at the end. */
-  readonly ownFolders: readonly string[]
-}
-
 /** The flags that choose a launcher, and find the hosts of an earlier run. */
 type Choice = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'ssh' | 'slurm' | 'kubernetes' | 'namespace'>
 
-/** One way to start peers. Each row loads its code when it is needed. */
-interface Row {
-  readonly isChosen: (command: Choice) => boolean
-  /** Start of a generated run ID. */
-  readonly idPrefix: string
-  /** Returns the peers for a new run, which aren't started yet. */
-  readonly peersFor: (start: Start) => Promise<PeerSet>
-  /** Loads what makes this launcher, for `--attach`. Null if the peers end with their command, so that nobody can attach to them. */
-  readonly maker: (() => Promise<LauncherMaker>) | null
+/** Each kind of launcher loads its code when it is needed. */
+const MAKERS: Readonly<Record<Site['kind'], () => Promise<LauncherMaker>>> = {
+  ssh: async () => (await import('./ssh/maker.ts')).ssh,
+  slurm: async () => (await import('./slurm/maker.ts')).slurm,
+  kubernetes: async () => (await import('./kubernetes/maker.ts')).kubernetes,
 }
 
-/** The row of a launcher whose hosts run shell scripts. */
-interface HostRow extends Row {
-  readonly maker: () => Promise<LauncherMaker>
+/** Returns the kind of launcher that the flags choose; undefined if they name no hosts. */
+function kindChosenBy({ hosts, hostsFile, ssh, slurm, kubernetes }: Choice): Site['kind'] | undefined {
+  if (hosts !== null || hostsFile !== null || ssh) return 'ssh'
+  if (slurm) return 'slurm'
+  return kubernetes ? 'kubernetes' : undefined
 }
 
-/** Returns the row of a launcher that starts its peers on other hosts. */
-function onHosts(isChosen: Row['isChosen'], maker: HostRow['maker']): HostRow {
-  const peersFor = async (start: Start): Promise<PeerSet> => {
-    const { HostPeers } = await import('./remote/run-hosts.ts')
-    return new HostPeers(start, await (await maker()).forRun(start), start.ownFolders)
-  }
-  return { isChosen, idPrefix: 'run', peersFor, maker }
-}
+/** Returns the peers for a new run, which aren't started yet. */
+async function peersFor(run: NewRun): Promise<PeerSet> {
+  const kind = kindChosenBy(run.command)
+  if (kind === undefined) return await (await import('./local/run-local.ts')).localPeersFor(run)
 
-const LAUNCHERS: Readonly<Record<Site['kind'], HostRow> & { local: Row }> = {
-  ssh: onHosts(
-    ({ hosts, hostsFile, ssh }) => hosts !== null || hostsFile !== null || ssh,
-    async () => (await import('./ssh/maker.ts')).ssh,
-  ),
-  slurm: onHosts(
-    ({ slurm }) => slurm,
-    async () => (await import('./slurm/maker.ts')).slurm,
-  ),
-  kubernetes: onHosts(
-    ({ kubernetes }) => kubernetes,
-    async () => (await import('./kubernetes/maker.ts')).kubernetes,
-  ),
-  local: {
-    isChosen: () => false,
-    idPrefix: 'local',
-    peersFor: async (start) => await (await import('./local/run-local.ts')).localPeersFor(start),
-    maker: null,
-  },
-}
-
-/** Returns the launcher that the flags choose; undefined if they choose none. */
-function chosenBy(command: Choice): Row | undefined {
-  return Object.values(LAUNCHERS).find(({ isChosen }) => isChosen(command))
+  const { HostPeers } = await import('./remote/run-hosts.ts')
+  return new HostPeers(run, await (await MAKERS[kind]()).forRun(run))
 }
 
 /** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
-export async function runWithLauncher(
-  command: Options<'run'>,
-  { plan, inputs, tell, announcement, line, noted, stop: given }: Launch,
-  ownFolders: readonly string[],
-): Promise<number> {
+export async function runWithLauncher(command: Options<'run'>, launched: Launch): Promise<number> {
+  const { plan, tell, noted } = launched
   if (command.detach) checkDetachable(plan)
-
-  const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
-  const runId = runIdOf(command, idPrefix)
+  const runId = runIdOf(command, kindChosenBy(command) === undefined ? 'local' : 'run')
   if (command.cleanupRun !== null) await checkNotRunning(runId, command.secretFile, launcherOfSaved)
-  const start = { command, runId, plan, inputs, ownFolders, announcement, line }
+  const start = { ...launched, command, runId }
   // The first line is printed before the peers start, and Ctrl-C must have its usual effect from then on.
-  const stop = given ?? takeStop()
+  const stop = launched.stop ?? takeStop()
   const peers = await untilAborted(stop.orderly, peersFor(start))
   if (peers === 'late') {
     const end = quitIfStopped(stop.orderly.reason)
@@ -100,7 +61,7 @@ export async function runWithLauncher(
 
 /** Returns a launcher that reaches the hosts of an earlier run, from the state that this machine has saved about it. */
 export async function launcherOfSaved({ run, site }: RunState): Promise<Launcher> {
-  const maker = await LAUNCHERS[site.kind].maker()
+  const maker = await MAKERS[site.kind]()
   return await maker.forAttach({ hosts: null, hostsFile: null, namespace: null }, run, site)
 }
 
@@ -109,8 +70,9 @@ export async function launcherOfSaved({ run, site }: RunState): Promise<Launcher
  * machine has saved. Throws RUN_UNKNOWN if neither names a launcher.
  */
 export async function launcherOfRun(command: Choice, runId: string, site: Site | null): Promise<Launcher> {
-  const maker = (chosenBy(command) ?? LAUNCHERS[site?.kind ?? 'local']).maker
-  if (maker !== null) return await (await maker()).forAttach(command, runId, site)
+  const kind = kindChosenBy(command) ?? site?.kind
+  if (kind !== undefined) return await (await MAKERS[kind]()).forAttach(command, runId, site)
+
   const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes. For a run on this machine, give its result folder to "paceline report"`
   const { nameSaved } = await import('./remote/name-runs.ts')
   throw withLines(new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 }), nameSaved(await loadOpenRuns()))

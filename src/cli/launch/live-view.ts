@@ -1,13 +1,12 @@
 /** `--http` of a command that follows a plan: it serves the live view and the metrics itself, wherever the agents run. */
 
-import { readFile, rm } from 'node:fs/promises'
-import type { CommandPages, CounterStore, HttpServer } from '../../agent/live/mod.ts'
+import type { CommandPages, HttpServer } from '../../agent/live/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { describedOutline, type Plan } from '../../plan/mod.ts'
 import { withMachines } from '../../report/mod.ts'
 import { type ResultFolder, type RunSummary, readResults } from '../../results/mod.ts'
-import { atMost, untilAborted } from '../../shared/system/at-most.ts'
+import { untilAborted } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { Options } from '../arguments/command-table.ts'
@@ -15,7 +14,7 @@ import { whyOf } from '../session/last-lines.ts'
 import type { Outcome } from '../session/outcome.ts'
 import type { Watcher } from '../session/session-options.ts'
 import { say } from '../terminal/say.ts'
-import { inCache, writePrivate } from './remote/run-state.ts'
+import { CounterFile } from './counter-file.ts'
 
 type Flags = Pick<Options<'run'>, 'http' | 'httpTokenFile' | 'linger'>
 type Live = typeof import('../../agent/live/mod.ts')
@@ -35,8 +34,6 @@ interface Followed {
 
 /** Without readers, the command ends sooner than this. */
 const LINGER_TOLD_MS = 3000
-/** A scrape waits no longer for a slow home. */
-const SAVE_MS = 500
 
 /**
  * Starts the command's web server for the live view and the metrics; null without `--http`. Call it before any agent starts: it throws if
@@ -98,12 +95,9 @@ export class LiveView {
     await this.#parts.counters?.remove()
     if (summary === null) return
 
-    const over = untilAborted(
-      stop,
-      this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs)),
-    )
+    const read = this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs))
     using _telling = setTimeout(() => say('The live view stays open. Press Ctrl-C to close it.'), LINGER_TOLD_MS)
-    await over
+    await untilAborted(stop, read)
   }
 
   /** Shows the error with which the command ends, if its plan never started. */
@@ -111,7 +105,7 @@ export class LiveView {
     this.#pages?.failed(describeFailure(error).message)
   }
 
-  /** Null if there is nothing to show. */
+  /** Puts the results on the pages, and returns those. Null if there is nothing to show. */
   async #showEnd({ results }: Outcome, summary: RunSummary): Promise<CommandPages | null> {
     const reading = results?.isWhole ? readForPage(results.dir) : Promise.resolve(null)
     const folder = await reading.catch((error: unknown) => void this.#warn(error))
@@ -134,15 +128,8 @@ export class LiveView {
   #open(mesh: Mesh | null, names: readonly string[], isAttached: boolean): CommandPages {
     const { live, server, counters: store, runId } = this.#parts
     const onDefect = (error: unknown): void => this.#warn(error)
-    this.#pages = new live.CommandPages(server, {
-      mesh,
-      names,
-      isAttached,
-      store,
-      runId,
-      version: ownVersion(),
-      onDefect,
-    })
+    const options = { mesh, names, isAttached, store, runId, version: ownVersion(), onDefect }
+    this.#pages = new live.CommandPages(server, options)
     say(`live view: ${server.madeUpToken === null ? server.url : `${server.url}/?token=${server.madeUpToken}`}`)
     return this.#pages
   }
@@ -160,55 +147,5 @@ export class LiveView {
     if (!this.#hasWarned)
       say(`warning: the live view and the metrics may be incomplete: ${describeFailure(error).message}`)
     this.#hasWarned = true
-  }
-}
-
-/** In the user's cache, from the first scrape to the end of the run. */
-class CounterFile implements CounterStore {
-  readonly earlier: unknown
-  readonly #file: string
-  /** The newest counters, while they wait for the write before them. */
-  #waiting: unknown = null
-  #written: Promise<void> = Promise.resolve()
-  #hasWarned = false
-
-  private constructor(file: string, earlier: unknown) {
-    this.#file = file
-    this.earlier = earlier
-  }
-
-  static async read(runId: string): Promise<CounterFile> {
-    const file = inCache(`counters/${runId}.json`)
-    // There is none unless an earlier command was scraped.
-    const earlier: unknown = await readFile(file, 'utf8')
-      .then(JSON.parse)
-      .catch(() => null)
-    return new CounterFile(file, earlier)
-  }
-
-  async save(counters: unknown): Promise<void> {
-    if (this.#waiting === null) this.#written = this.#written.then(() => this.#write())
-    this.#waiting = counters
-    await atMost(SAVE_MS, this.#written)
-  }
-
-  async #write(): Promise<void> {
-    const text = JSON.stringify(this.#waiting)
-    this.#waiting = null
-    try {
-      await writePrivate(this.#file, text)
-    } catch (error) {
-      const risk = "after --attach, a lost agent's counters may go back"
-      if (!this.#hasWarned) say(`warning: can't write ${this.#file} (${describeFailure(error).message}), so ${risk}`)
-      this.#hasWarned = true
-    }
-  }
-
-  /** A file that stays is small, and only counts for its own plan. */
-  async remove(): Promise<void> {
-    await atMost(
-      SAVE_MS,
-      this.#written.then(() => rm(this.#file, { force: true })),
-    ).catch(() => {})
   }
 }

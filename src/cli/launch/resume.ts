@@ -39,7 +39,7 @@ export async function resumeRun(given: Options<'run'>, dir: string): Promise<num
     if (end.results?.isWhole) written.push(end.results.dir)
     tellEnd(end, ...rest)
   }
-  const exit = await launchPlan(command, { plan, inputs, tell, noted: { note, past } })
+  const exit = await launchPlan(command, { plan, inputs, ownFolders: [], tell, noted: { note, past } })
 
   for (const folder of written) await former.moveTo?.(path.join(folder, `attempt-${note.attempts?.length}`))
   return exit

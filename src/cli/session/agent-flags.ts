@@ -1,8 +1,10 @@
-/** Checks the number of agents that a command has against those that its plan needs. Pure. */
+/** Checks the number of agents that a command has against those that its plan needs, and says which flags those agents get. Pure. */
 
 import type { Plan } from '../../plan/mod.ts'
 import { agentsNotice, mostAgents } from '../../plan/wanted.ts'
+import { type FaultKind, faultFlagsIn } from '../../shared/deeds.ts'
 import { usageError } from '../../shared/errors.ts'
+import type { Options } from '../arguments/command-table.ts'
 import { contradiction } from '../arguments/contradictions.ts'
 
 interface AgentFlags {
@@ -34,4 +36,23 @@ function checkSettings({ agents, set }: AgentFlags, { wanted, stages }: Plan): v
     if ((setsList && planned !== agents) || (setsSteps && mostAgents(stages) > agents))
       throw contradiction(key, 'agents')
   }
+}
+
+/** The flags of a run that its agents need too. */
+export type AgentSettings = Pick<Options<'run'>, FaultKind | 'allow' | 'endpoint' | 'insecure' | 'proxy' | 'vmIdentity'>
+
+/** Returns the flags of `paceline node` that every launcher gives to an agent that runs only this plan. */
+export function agentFlags(command: AgentSettings, { hash }: Plan) {
+  const { allow, endpoint, insecure, proxy, vmIdentity } = command
+  return {
+    once: true,
+    results: 'reports',
+    allow,
+    allowPlan: hash,
+    endpoint,
+    insecure,
+    proxy,
+    vmIdentity,
+    ...faultFlagsIn(command),
+  } as const
 }

@@ -32,9 +32,9 @@ export function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean
   // A completed plan may leave what it has written since then, unless it has a later cleanup that didn't do all its work.
   if (!isCompleted || plan.stages.slice(cleanupAt + 1).some(({ cleans }) => cleans)) {
     if (sinceCleanup.some((stage) => isCleanup(stage) && lacksDeletes(stage))) return UNKNOWN
-    if (mayHaveWritten(plan, summary, sinceCleanup)) return amountOfAttempts(plan, summary, sinceCleanup)
+    if (mayHaveWritten(plan, summary, sinceCleanup)) return describeLeftByAttempts(plan, summary, sinceCleanup)
   }
-  return cleanupAt < 0 ? null : amountMissed(plan, summary, cleanupAt)
+  return cleanupAt < 0 ? null : describeMissed(plan, summary, cleanupAt)
 }
 
 function mayHaveWritten(plan: Plan, summary: RunSummary, stages: readonly StageSummary[]): boolean {
@@ -46,14 +46,14 @@ function mayHaveWritten(plan: Plan, summary: RunSummary, stages: readonly StageS
 }
 
 /** Says what the finished cleanup at `cleanupAt` has missed, because some agents took no part in it. Null if it has reached all. */
-function amountMissed(plan: Plan, summary: RunSummary, cleanupAt: number): string | null {
+function describeMissed(plan: Plan, summary: RunSummary, cleanupAt: number): string | null {
   const unreached = unreachedAgents(plan, summary, cleanupAt)
   if (unreached.length === 0) return null
 
   // An agent that went on alone has run its own cleanup. If agents may have one storage, the others may have deleted everything.
   const wentOn = unreached.some((agent) => summary.stages.some((stage) => mayWorkOn(agent, stage)))
   const isKnown = hasOwnFiles(plan, summary.agents) && !wentOn && !lacksReports(summary.stages[cleanupAt])
-  return `${isKnown ? amountOf(plan, summary.stages, unreached, true) : UNKNOWN} of ${someOf(unreached)}`
+  return `${isKnown ? describeAmount(plan, summary.stages, unreached, true) : UNKNOWN} of ${someOf(unreached)}`
 }
 
 /** Tells whether a cleanup's figures may lack deletes. An agent that was cut off may still reach the storage, and delete without a report. */
@@ -96,7 +96,7 @@ function hasWrittenNothing(stage: StageSummary, { storage }: RunSummary): boolea
 }
 
 /** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */
-function amountOfAttempts(plan: Plan, summary: RunSummary, stages: readonly StageSummary[]): string {
+function describeLeftByAttempts(plan: Plan, summary: RunSummary, stages: readonly StageSummary[]): string {
   const { resumed = [], agents, status } = summary
   const interrupted = resumed
     .flatMap(({ interrupted, isClean }) => interrupted.map((one) => ({ ...one, isClean })))
@@ -110,7 +110,7 @@ function amountOfAttempts(plan: Plan, summary: RunSummary, stages: readonly Stag
     const { prepares, cleans } = effectsAt(plan, sequence, agents)
     return cleans !== undefined || prepares?.forceOverwrite === false ? ops : []
   })
-  return amountOf(plan, stages, agents, status === 'quorum_lost' || unclean.length > 0, earlier)
+  return describeAmount(plan, stages, agents, status === 'quorum_lost' || unclean.length > 0, earlier)
 }
 
 function effectsAt({ stages }: Plan, sequence: number, agents: readonly string[]): ReturnType<typeof effectsOf> {
@@ -126,7 +126,7 @@ function onlyReplaces(plan: Plan, { sequence, members }: StageSummary): boolean 
 }
 
 /** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. `earlier`: that of earlier attempts. */
-function amountOf(
+function describeAmount(
   plan: Plan,
   stages: readonly StageSummary[],
   names: readonly string[],

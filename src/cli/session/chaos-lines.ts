@@ -51,7 +51,7 @@ function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
   return { ...kill, successor, takeoverMs, barrierMs: kill.barrierMs === null ? null : kill.barrierMs + dueToSignalMs }
 }
 
-/** The decisions say who died, but not when. */
+/** Returns the kills that the summary lists. They have no times, because the decisions only say who died. */
 function killsIn({ stages, leaders }: RunSummary): Killed[] {
   return stages.flatMap(({ sequence, name, leader, killed = [] }) =>
     killed.map((agent): Killed => {
@@ -92,12 +92,12 @@ export function describeChaos(
 
   const lines = [
     ...told.map(({ line }) => line),
-    ...describeLacking(told.length > 0, unreached, lacksLogs, hasDelays),
+    ...describeMissedFaults(told.length > 0, unreached, lacksLogs, hasDelays),
     describeComparedLogs(logs, summary?.agents.length ?? 0),
   ]
   if (summary !== null && told.length > 0 && planned.length > 0 && command !== undefined) {
     const { backAfter } = command
-    const flags = { ...sameFaults(summary), backAfter: backAfter === null ? null : durationText(backAfter) }
+    const flags = { ...flagsToRepeat(summary), backAfter: backAfter === null ? null : durationText(backAfter) }
     lines.push(
       `To repeat these ${hasDelays ? 'faults' : 'kills'}, use these flags in the same command:`,
       commandLine(flagWords(flags)),
@@ -150,8 +150,11 @@ function describeTakeovers(takeovers: readonly Takeover[]): string[] {
   })
 }
 
-/** `unreached`: faults at whose barriers nothing was decided. If logs are missing, such a fault may have happened all the same. */
-function describeLacking(
+/**
+ * Says which planned faults didn't happen. `unreached`: those at whose barriers nothing was decided. If logs are missing, such a fault may
+ * have happened all the same.
+ */
+function describeMissedFaults(
   hasHit: boolean,
   unreached: readonly PlannedFault[],
   lacksLogs: boolean,
@@ -179,7 +182,7 @@ function describeDelays(stage: StageSummary, { stages, leaders }: RunSummary): {
     const sentences = [
       `${DID[kind]} ${wasLeader ? 'the leader ' : ''}${agent} for ${durationText(ms)} at the barrier of stage ${sequence} (${name}).`,
       ...(wasLeader && leader !== '' && leader !== agent ? [`${leader} took over.`] : []),
-      describeAnswer(agent, stage),
+      describeBarrierAfterDelay(agent, stage),
     ]
 
     const back = stages.find((later) => later.sequence >= sequence && later.returned?.includes(agent))
@@ -189,7 +192,7 @@ function describeDelays(stage: StageSummary, { stages, leaders }: RunSummary): {
 }
 
 /** Says what the barrier did about an agent that was delayed. */
-function describeAnswer(
+function describeBarrierAfterDelay(
   agent: string,
   { leader, outcome, policy, unilateral, excluded, waitedMs, waitedFor }: StageSummary,
 ): string {
@@ -213,10 +216,10 @@ function describeKill(killed: Killed, summary: RunSummary | null): string {
 
   if (returnedAt === null) sentences.push(`${agent} was started again, but didn't rejoin before the plan ended.`)
   else if (returnedAt !== undefined) sentences.push(`${agent} came back in stage ${returnedAt}.`)
-  return [...sentences, describeBarrier(killed, summary)].join(' ')
+  return [...sentences, describeBarrierAfterKill(killed, summary)].join(' ')
 }
 
-function describeBarrier({ sequence, barrierMs }: Killed, summary: RunSummary | null): string {
+function describeBarrierAfterKill({ sequence, barrierMs }: Killed, summary: RunSummary | null): string {
   const stage = summary?.stages.find((one) => one.sequence === sequence && one.leader !== '' && !one.unilateral)
   const isAborted = stage?.outcome === 'aborted'
   if (barrierMs !== null)
@@ -228,7 +231,7 @@ function describeBarrier({ sequence, barrierMs }: Killed, summary: RunSummary | 
 }
 
 /** Returns the values of the flags, with the agent that was drawn in place of each `random`. */
-function sameFaults(summary: RunSummary): FaultFlags {
+function flagsToRepeat(summary: RunSummary): FaultFlags {
   const { outline, agents } = summary
   const names = outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name))
 

@@ -21,6 +21,8 @@ import type { Stop, StopReason } from './stop.ts'
 export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
   /** Absolute paths of local files that the agents read. */
   readonly inputs: readonly string[]
+  /** Folders on the storage that only this run uses. Its hosts, or the tasks of srun, remove them at the end. */
+  readonly ownFolders: readonly string[]
   /** Reports how the plan ended. */
   readonly tell: typeof tellEnd
   /** What stops it. Default: the first two signals of the process. */

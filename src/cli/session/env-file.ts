@@ -5,7 +5,7 @@ import { inputError } from '../../shared/errors.ts'
 import { readText } from '../../shared/system/text-files.ts'
 import { say } from '../terminal/say.ts'
 
-type Variables = Readonly<Record<string, string | undefined>>
+export type Variables = Readonly<Record<string, string | undefined>>
 
 const named = ([, name = '', ...values]: RegExpExecArray): Variables => ({
   [name]: values.find((one) => one !== undefined),
@@ -85,4 +85,14 @@ function entryAt(text: string, at: number): { readonly variables: Variables; rea
     if (match !== null) return { variables: read(match), end: pattern.lastIndex }
   }
   return null
+}
+
+/** Reads the variables of an `--env-file` whose names a shell can set. Paceline reads no others, so those are left out with a warning. */
+export async function variablesForHosts(file: string | null): Promise<Variables> {
+  const variables = file === null ? {} : await readEnvironment(file)
+  const others = Object.keys(variables).filter((name) => !/^[A-Za-z_]\w*$/.test(name))
+  if (others.length > 0) {
+    say(`warning: --env-file: the hosts don't get ${others.join(', ')}, because a shell can't set such a name`)
+  }
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => !others.includes(name)))
 }

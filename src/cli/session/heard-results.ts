@@ -31,7 +31,10 @@ import { takeOverServerRows } from './server-reading.ts'
 import type { SessionOptions } from './session-options.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
-/** A write that fails costs no results: they stay in memory, and every decision tries again. */
+/**
+ * Keeps the decisions and the editions in memory, and queues a write for each decision. The first write creates the folder, and `finish`
+ * completes it. A write that fails costs no results, because the next decision tries again.
+ */
 export class HeardResults {
   /** The agents' results so far, of the stages that no decision has ended. */
   readonly editions = new Editions()
@@ -39,13 +42,14 @@ export class HeardResults {
   readonly #options: SessionOptions
   readonly #warn: (line: string) => void
   readonly #recorder = new Recorder<OpenFolder>((_, error) => this.#noteUnwritten(error))
+  /** Fires when no stage will start any more. From then on, no write waits for a quiet moment. */
   readonly #over = new AbortController()
   #decisions: Decided[] = []
   /** Null until the plan has started. */
   #init: ResultsInit | null = null
   #unwritten: Unwritten | null = null
+  /** True once `finish` makes its last try. The last screen tells if that fails, so it needs no warning. */
   #isFinishing = false
-
   /** `warn` gets a line when the folder can't be written for the first time. */
   constructor(options: SessionOptions, warn: (line: string) => void) {
     this.#options = options
@@ -107,16 +111,16 @@ export class HeardResults {
       this.#init = { out, runId, start: decision, outline: describedOutline(plan, decision.members) }
     if (decision.kind === 'abort' || decision.sequence >= plan.stages.length) this.#over.abort()
 
-    const harmless = this.#untilHarmless(decision.sequence + 1)
+    const quietMoment = this.#untilQuietMoment(decision.sequence + 1)
     this.#recorder.writeDecision(decision.sequence, async (folder) => {
-      await harmless
+      await quietMoment
       if (folder === null) await this.#openFolder(decision.sequence)
       else await folder.recordDecision(decision, decided)
     })
   }
 
-  /** Agents on this host may be starting the iteration `next`: leave them the disk and CPU. */
-  async #untilHarmless(next: number): Promise<void> {
+  /** Waits until a write can't disturb agents on this host that are starting the iteration `next`. */
+  async #untilQuietMoment(next: number): Promise<void> {
     // Such a folder only syncs its first files, and that must be over before the first load.
     if (this.#init !== null && holdsSyncs(this.#init.start.spec)) return
 
@@ -163,6 +167,7 @@ export class HeardResults {
     })
   }
 
+  /** A plan that holds syncs keeps its decisions in memory while stages run. This writes them. */
   #writeDeferred(): void {
     this.#recorder.write('the results', (folder) => folder instanceof DeferredFolder && folder.catchUp())
   }

@@ -153,6 +153,7 @@ async function readProcessLog(agent: string, file: string): Promise<ProcessLog> 
   return log
 }
 
+/** Returns the kill of a process with the times that the other logs give, on the leader's clock. Undefined if it wasn't killed. */
 function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog[]): Killed | undefined {
   if (death === undefined) return undefined
   const { time, sequence, stage, wasLeader } = death
@@ -160,14 +161,16 @@ function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog
 
   // Only these have compared their clocks with that of the same leader.
   const witnesses = all.filter((log) => log.agent !== agent && log.offsets.has(sequence))
-  const earliest = (timesOf: (log: ProcessLog) => readonly number[]) =>
-    witnesses
-      .flatMap((log) =>
-        timesOf(log).map((at) => ({ by: log.agent, ms: at + (log.offsets.get(sequence) ?? 0) - diedAt })),
-      )
-      .sort((a, b) => a.ms - b.ms)
-  const elected = wasLeader ? earliest((log) => log.electedAt).find(({ ms }) => ms > 0) : undefined
-  const [decided] = earliest(({ decidedAt }) => [decidedAt.get(sequence) ?? []].flat())
+  const sinceDeath = (log: ProcessLog, at: number) => ({
+    by: log.agent,
+    ms: at + (log.offsets.get(sequence) ?? 0) - diedAt,
+  })
+  const elections = witnesses.flatMap((log) => log.electedAt.map((at) => sinceDeath(log, at)))
+  const decisions = witnesses.flatMap((log) => {
+    const at = log.decidedAt.get(sequence)
+    return at === undefined ? [] : sinceDeath(log, at).ms
+  })
+  const elected = wasLeader ? elections.sort((a, b) => a.ms - b.ms).find(({ ms }) => ms > 0) : undefined
 
   const later = all.filter((log) => log.agent === agent && log.startedAt > time)
   const admissions = later.flatMap(({ admittedIn }) => admittedIn ?? [])
@@ -178,7 +181,7 @@ function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog
     wasLeader,
     successor: elected?.by ?? null,
     takeoverMs: elected?.ms ?? null,
-    barrierMs: decided === undefined ? null : Math.max(0, decided.ms),
+    barrierMs: decisions.length === 0 ? null : Math.max(0, Math.min(...decisions)),
     ...(later.length > 0 && { returnedAt: admissions.length === 0 ? null : Math.min(...admissions) }),
   }
 }

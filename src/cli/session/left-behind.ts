@@ -64,18 +64,18 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
   let facts: Facts = hasFacts ? {} : { lacksNames: true }
   try {
     const isCopy = isInResults(file)
-    const own = isCopy ? await runIn(path.dirname(file), run) : null
-    const all = own === null ? await runsIn(out, run) : [own]
-    await refuseRunning(all, plan, isCopy ? [out, parent] : [out])
+    const ofFile = isCopy ? await runIn(path.dirname(file), run) : null
+    const attempts = ofFile === null ? await runsIn(out, run) : [ofFile]
+    await refuseRunning(attempts, plan, isCopy ? [out, parent] : [out])
 
-    const worked = all.find((one) => hasWorked(one.plan, one.summary))
+    const worked = attempts.find((one) => hasWorked(one.plan, one.summary))
     // Steps over the size have their sizes in the names of their folders.
     if (worked !== undefined) yaml = await planAsItRan(yaml, worked.summary)
 
-    if (own !== null) facts = { ...namesOf(own), lacksNames: false, ...factsOf(own, flags) }
+    if (ofFile !== null) facts = { ...createdNamesOf(ofFile), lacksNames: false, ...hostFactsOf(ofFile, flags) }
     else if (!hasFacts && worked !== undefined) {
-      facts = { ...facts, ...factsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
-    } else if (!hasFacts && all.length === 0) facts = { ...facts, otherRuns: await runIdsIn(out) }
+      facts = { ...facts, ...hostFactsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
+    } else if (!hasFacts && attempts.length === 0) facts = { ...facts, otherRuns: await runIdsIn(out) }
   } catch (error) {
     if (describeFailure(error).code === 'STILL_RUNNING') throw error
 
@@ -133,7 +133,10 @@ function refuseFolderName(typed: string, parents: readonly string[]): void {
   throw usageError(`--cleanup-run takes the ID of a run, but ${typed} is its result folder. Use --cleanup-run ${runId}`)
 }
 
-/** `--set` or an edit may have given the run other objects than `plan` has. Nodes can run several plans under one ID, and one of them is enough. */
+/**
+ * Returns the run's own plan file as `otherPlan` if `plan` names other objects than the run did, as after `--set` or an edit. Nodes can run
+ * several plans under one ID, and one with the same objects is enough.
+ */
 async function otherPlanOf(newest: EarlierRun, plan: Plan, out: string): Promise<Facts> {
   const { run, agents } = newest.summary
   const [agent = ''] = agents
@@ -142,18 +145,19 @@ async function otherPlanOf(newest: EarlierRun, plan: Plan, out: string): Promise
 
     const former = readablePlan(await planTextIn(path.join(out, name)))
     if (former === null || former.outline.removal !== undefined) continue
-    if (isDeepStrictEqual(namesIn(former, agent), namesIn(plan, agent))) return {}
+    if (isDeepStrictEqual(namingOf(former, agent), namingOf(plan, agent))) return {}
   }
   return { otherPlan: path.join(newest.dir, 'plan.yaml') }
 }
 
 /** What decides the names of a plan's objects. */
-function namesIn(plan: Plan, agent: string): object {
+function namingOf(plan: Plan, agent: string): object {
   const { objects, trees, ...puts } = plan.claimFor(agent)
   return { ...puts, sets: [...objects, ...trees].map((set) => ({ ...set, size: null, data: null })) }
 }
 
-function factsOf({ plan, summary, past, start }: EarlierRun, { isHere = false }: CleanupFlags): Facts {
+/** Returns what a cleanup needs to know about the run's agents: their number, their mounts, and which of them have their own data. */
+function hostFactsOf({ plan, summary, past, start }: EarlierRun, { isHere = false }: CleanupFlags): Facts {
   // A validation may have failed because a mount was missing.
   if (!hasWorked(plan, summary)) return {}
 
@@ -169,6 +173,7 @@ function factsOf({ plan, summary, past, start }: EarlierRun, { isHere = false }:
   }
 }
 
+/** Writes the facts into the plan as `left_behind`, and parses it again. */
 function withFacts(plan: Plan, file: string, facts: Facts): Plan {
   let yaml = withLeftBehind(plan.yaml, facts)
   if (yaml.length > barrierLimits.planCharsMax) {
@@ -177,11 +182,12 @@ function withFacts(plan: Plan, file: string, facts: Facts): Plan {
   }
 
   const known = parsePlan(yaml, file)
-  // These have the lines of the user's file.
+  // The first notices have the line numbers of the user's file.
   return facts.lacksNames === false ? known : { ...known, notices: plan.notices }
 }
 
-function namesOf(run: EarlierRun): LeftBehind {
+/** Returns the folders and files that the run's stages have named themselves, such as those of fio. */
+function createdNamesOf(run: EarlierRun): LeftBehind {
   const { plan, summary, start, past } = run
   const { stages } = plan
   if (start.id === undefined || stages.every((stage) => leavesOf(stage, null) === undefined)) return NO_NAMES
@@ -218,6 +224,7 @@ function statesIn<Message>({ states }: EarlierRun['past'], { name, schema }: Top
   return states.flatMap(({ topic, message }) => (topic === name ? [schema.parse(message)] : []))
 }
 
+/** Returns the files that fio jobs have created, from the notes that the agents have left. */
 function filesOfFio(past: EarlierRun['past']): Pick<LeftBehind, 'files' | 'fileEnds'> {
   const notes = statesIn(past, newFilesTopic).filter(({ groups }) => groups.length > 0)
   const cut = notes.find(({ isCut }) => isCut)

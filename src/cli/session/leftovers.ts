@@ -143,7 +143,7 @@ function unaskedAgents({ outline, stages }: Plan, summary: RunSummary | null): s
   return absentFrom(outline.removal, [...summary.agents, ...silent])
 }
 
-/** A resumed plan knows its agents even without results. */
+/** Returns the names of the run's agents, if they are known. A resumed plan knows them even without results. */
 function agentsIn({ summary, source }: Outcome): readonly string[] | undefined {
   if (summary !== null) return summary.agents
   return source?.resumesAt !== undefined && source.wanted.kind === 'names' ? source.wanted.names : undefined
@@ -174,19 +174,20 @@ function neededAgents(plan: Plan, summary: RunSummary): string[] {
   return hasOwnFiles(plan, summary.agents) ? lost : lost.filter((agent) => !isReached(agent, others, plan, summary))
 }
 
-/** A cleanup that lacked agents is repeated with them. */
+/** Returns how many agents a cleanup needs: those of this run, and those that it has lacked if it was a cleanup itself. */
 function agentsWanted(end: Outcome): number | undefined {
   const agents = agentsIn(end)
   return agents && agents.length + absentFrom(end.source?.outline.removal ?? {}, agents).length
 }
 
-/** Without this number, the cleanup of a plan that names its agents would wait for those that were lost. */
+/** Returns the number of remaining agents if the plan names its agents and has lost some. Its cleanup would otherwise wait for those. */
 function remainingNamed({ source, summary }: Outcome): string | null {
   const lost = summary === null ? [] : lostAgents(summary)
   const remaining = (summary?.agents.length ?? 0) - lost.length
   return source?.wanted.kind === 'names' && lost.length > 0 && remaining > 0 ? `${remaining}` : null
 }
 
+/** Returns the command line of a cleanup. `needsAll`: it can't do without the agents that were lost. */
 function cleanupWords(plan: string, end: Outcome, runId: string, command: Started, needsAll: boolean): string[] {
   const { secretFile } = command
   const cleanupRun = command.cleanupRun ?? runId
@@ -196,14 +197,16 @@ function cleanupWords(plan: string, end: Outcome, runId: string, command: Starte
     const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : remainingNamed(end) }
     return ['paceline', 'submit', plan, ...flagWords(flags)]
   }
-  const words = (count: object) => [
+  const runWords = (count: object) => [
     'paceline',
     'run',
     plan,
     ...flagWords({ cleanupRun, ...placeFlags(command), ...count }),
   ]
-  if (isSlurmTask(command)) return [...srunWords(command), ...words({})]
+  if (isSlurmTask(command)) return [...srunWords(command), ...runWords({})]
   // A cleanup may have got fewer nodes than it has asked for.
   const nodes = command.cleanupRun === null ? agents : (command.nodes?.toString() ?? agents)
-  return words(command.slurm ? { nodes } : command.kubernetes || !hasLauncher(command) ? { agents } : {})
+  if (command.slurm) return runWords({ nodes })
+  // A list of hosts says itself how many agents there are.
+  return runWords(command.kubernetes || !hasLauncher(command) ? { agents } : {})
 }

@@ -7,10 +7,7 @@ import {
   type PlanView,
   stageViews,
   withDecision,
-  withDigest,
-  withLeader,
-  withLeaderless,
-  withMembers,
+  withNews,
   withProgress,
 } from '../../agent/control/progress.ts'
 import { type StartDecision, someOf } from '../../barrier/mod.ts'
@@ -89,17 +86,14 @@ export class SessionDisplay {
         return document.outcome.status === 'accepted' ? this.#takeAcceptance(document.outcome.plan.number) : undefined
       case 'decision':
         return document.decision.kind === 'start' ? this.#takeStart(document.decision) : undefined
-      case 'members':
-        return this.show(withMembers(this.#view, document))
-      case 'digest':
-        return this.show(withDigest(this.#view, document.digest))
       case 'progress':
         return this.show(withProgress(this.#view, document.peer, document.sequence, document.progress))
-      case 'leader':
-        return this.show(withLeader(this.#view, document.name))
       case 'alive':
-        this.#tellGathering(document.gathering)
-        return this.show(withLeaderless(this.#view, document.leaderless))
+      case 'members':
+      case 'digest':
+      case 'leader':
+        if (document.type === 'alive') this.#tellGathering(document.gathering)
+        return this.show(withNews(this.#view, document))
       case 'post':
         return this.announce(deviceLine(this.#options.plan, document.post))
       case 'other_release':

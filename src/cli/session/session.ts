@@ -1,6 +1,8 @@
 /**
- * Follows one plan for a person, from its submission to its end. What the agents tell goes to the display and to the results, and a stop
- * of the command goes to the agents as an abort.
+ * Follows one plan for a person, from its submission to its end:
+ * 1. `followPlan` submits the plan, and passes on what the agents tell. That goes to the display, the results and the plan's commands.
+ * 2. The first stop of the command asks the agents to abort the plan, and the session goes on listening. The second ends the session.
+ * 3. heard-end.ts completes the results, and turns the end into the outcome of the run.
  */
 
 import { addAbortListener } from 'node:events'
@@ -18,11 +20,11 @@ import { printable } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 import { endAfterSilence, type Followed, outcomeAfterEnd, outcomeAfterQuit } from './heard-end.ts'
 import { HeardResults } from './heard-results.ts'
-import { longestRunMs } from './longest-run.ts'
 import { lostHostNotice } from './lost-host.ts'
 import { type Heard, stopRequest } from './outcome.ts'
 import { SessionDisplay } from './session-display.ts'
 import type { SessionOptions } from './session-options.ts'
+import { longestRunMs } from './session-options.ts'
 import type { Stopped } from './stop.ts'
 import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
 
@@ -49,6 +51,7 @@ class Session implements Followed {
   readonly display: SessionDisplay
   readonly results: HeardResults
   readonly followedPeers = new FollowedPeers()
+  /** 0 until the plan is accepted. */
   planNumber = 0
   /** Tells the plan's commands whether the agents still hear this process. */
   readonly #contact: Contact
@@ -56,8 +59,8 @@ class Session implements Followed {
   readonly #commands: TimedCommands
   /** Asks the agents to abort the plan. */
   readonly #abort = new AbortController()
-  /** Ends the wait for the plan at an orderly stop, if there is no abort to wait for. */
-  readonly #leave = new AbortController()
+  /** Ends the wait for the plan, because the user doesn't want to hear its end. */
+  readonly #quit = new AbortController()
   /** While it is `closing`, the plan has ended, and its results are completed. */
   #state: 'following' | 'closing' | 'closed' = 'following'
 
@@ -65,10 +68,11 @@ class Session implements Followed {
     this.options = options
     this.submission = options.attachedTo ?? newSubmissionId(process.env)
     this.#contact = new Contact(options.mesh)
-    this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
+    this.#commands = new TimedCommands(options.plan, options.runId, this.#contact, (text) =>
+      this.display.print(printable(text)),
+    )
     this.display = new SessionDisplay(options, (view) => this.#commands.viewed(view))
     this.results = new HeardResults(options, (line) => this.display.announce(line))
-    this.#commands.onNotice = (text) => this.display.print(printable(text))
   }
 
   get abortPlan(): AbortSignal {
@@ -78,6 +82,7 @@ class Session implements Followed {
   async run(): Promise<Heard> {
     const { mesh, stop, servers, watcher } = this.options
     using _onStop = addAbortListener(stop.orderly, () => this.#onStop(stop.orderly.reason))
+    using _onSecondStop = addAbortListener(stop.atOnce, () => this.#quit.abort())
     servers?.follow({ mesh, watcher, folder: () => this.results.dir, tell: (line) => this.display.announce(line) })
 
     const end = await this.#waitForEnd()
@@ -90,18 +95,19 @@ class Session implements Followed {
 
   /** Waits until the plan ends, the user quits, or the hosts give up. Throws if a peer fails to start first. */
   async #waitForEnd(): Promise<FollowEnd | { readonly kind: 'quit' }> {
-    const { stop, peers, failed } = this.options
-    const quit = AbortSignal.any([stop.atOnce, this.#leave.signal])
-    const gaveUp = peers.are === 'on_hosts' ? peers.gaveUp : undefined
-    const interrupted = AbortSignal.any([quit, failed, gaveUp].filter((signal) => signal !== undefined))
-
-    const end = await untilAborted(interrupted, this.#followPlan())
+    const { peers, failed } = this.options
+    const hostsGaveUp = peers.are === 'on_hosts' ? peers.gaveUp : undefined
+    const signals = [this.#quit.signal, failed, hostsGaveUp].filter((signal) => signal !== undefined)
+    const end = await untilAborted(AbortSignal.any(signals), this.#followPlan())
     if (end !== 'late') return end
-    if (quit.aborted) return { kind: 'quit' }
+
+    // One of the three signals has ended the wait.
+    if (this.#quit.signal.aborted) return { kind: 'quit' }
     failed?.throwIfAborted()
-    return endAfterSilence(this, gaveUp?.reason)
+    return endAfterSilence(this, hostsGaveUp?.reason)
   }
 
+  /** Submits the plan unless the session is attached to it, and listens to the agents until they tell its end. */
   #followPlan(): Promise<FollowEnd> {
     const { mesh, plan, agents, detach, attachedTo, noted, peers } = this.options
     const note = JSON.stringify(noted?.note ?? { origin: { version: ownVersion() } })
@@ -109,8 +115,9 @@ class Session implements Followed {
       mesh,
       peers: this.followedPeers,
       plan: { yaml: plan.yaml, note, agents, submission: this.submission, isAccepted: attachedTo !== null },
+      // Agents that can outlive the command are sought for as long as the plan can run.
       ...(peers.are !== 'children' && { patienceMs: longestRunMs(plan) }),
-      mustWait: (isAccepted) => this.#outwaitsSilence(isAccepted),
+      mustWait: (isAccepted) => this.#waitsForSilentAgents(isAccepted),
       detach,
       abortPlan: this.abortPlan,
       watchCommands: (tell) => this.#commands.watch(tell),
@@ -123,14 +130,15 @@ class Session implements Followed {
     })
   }
 
-  /** Tells whether the command has a better sign of the agents' end than their silence. */
-  #outwaitsSilence(isAccepted: boolean): boolean {
+  /** Tells whether to go on waiting for silent agents, because the command would learn of their end from their processes or hosts. */
+  #waitsForSilentAgents(isAccepted: boolean): boolean {
     const { peers } = this.options
     // A stalled child may go on at any time. But a user who has stopped the plan doesn't want to wait for that.
     if (peers.are === 'children') return peers.isAnyAlive() && !this.abortPlan.aborted
     return peers.are === 'on_hosts' && isAccepted
   }
 
+  /** Passes a document of an agent to all parts that need it. */
   #take(document: NodeDocument, from: PeerInfo): void {
     if (this.#state === 'closed') return
     const { peers, watcher, servers } = this.options
@@ -153,11 +161,15 @@ class Session implements Followed {
   #takeDecision(decided: Decided): void {
     const { decision } = decided
     this.planNumber = decision.plan.number
-    if (this.results.addDecision(decided)) {
-      // The process that submitted the plan may have run some of its commands already.
-      if (this.options.attachedTo === null) this.#commands.decided(decision)
-      this.display.showDecision(decided, this.results.decisions)
-    } else if (decision.kind === 'start') this.display.show({ ...this.display.view, isResuming: true })
+
+    // The results hold the decisions of a resumed plan back until its agents have checked the storage.
+    const isHeldBack = !this.results.addDecision(decided)
+    if (isHeldBack && decision.kind === 'start') this.display.show({ ...this.display.view, isResuming: true })
+    if (isHeldBack) return
+
+    // After `--attach`, the process that submitted the plan may have run some of its commands already.
+    if (this.options.attachedTo === null) this.#commands.decided(decision)
+    this.display.showDecision(decided, this.results.decisions)
   }
 
   /** Discards what one peer decided alone after `sequence`. */
@@ -167,10 +179,11 @@ class Session implements Followed {
     this.display.rewind(this.results.decisions)
   }
 
+  /** Answers the first stop of the command: it aborts the plan, and quits if there is no end to wait for. */
   #onStop({ by }: Stopped): void {
     const { attachedTo, peers } = this.options
     // A command that only watches leaves the plan alone.
-    if (attachedTo !== null) return this.#leave.abort()
+    if (attachedTo !== null) return this.#quit.abort()
 
     const again = by === 'SIGINT' ? 'press Ctrl-C again to quit at once' : 'a second signal quits at once'
     if (this.#state === 'following') this.display.print(`aborting the plan; ${again}`)
@@ -178,18 +191,18 @@ class Session implements Followed {
     this.#abort.abort(stopRequest(by))
     setTimeout(() => this.#tellAwaited(), TELL_AWAITED_MS).unref()
 
-    // The command ends its own peers anyway. The user's nodes must first have withdrawn the plan.
-    if (peers.are !== 'nodes' && !this.#hasStarted()) this.#leave.abort()
+    // The user's nodes would still start a waiting plan, so the session stays until they have withdrawn it. Other peers end with the command.
+    if (peers.are !== 'nodes' && !this.#hasStarted()) this.#quit.abort()
   }
 
-  /** An accepted plan runs, although its first decision may still be on its way. A resume first only checks. */
+  /** Tells whether a stage may be running. That is so from the plan's acceptance, but a resumed plan first only checks the storage. */
   #hasStarted(): boolean {
-    const { plan, isResuming } = this.display.view
-    const isShownAsRunning = plan !== 0
-    const isAcceptedToRun = this.planNumber !== 0 && isResuming !== true
-    return isShownAsRunning || isAcceptedToRun
+    const { sequence, isResuming } = this.display.view
+    const isChecking = isResuming === true && sequence === 0
+    return this.planNumber !== 0 && !isChecking
   }
 
+  /** Names the agents that haven't confirmed the abort yet. */
   #tellAwaited(): void {
     const names = this.results.isOver ? [] : stillAtWork(this.display.view, this.results, this.followedPeers)
     if (names.length === 0) return

@@ -1,13 +1,7 @@
 /** The live block as lines of text. Pure. */
 
-import {
-  describeAwaited,
-  describeSilent,
-  namesIn,
-  type PlanView,
-  type Totals,
-  totalsOf,
-} from '../../agent/control/progress.ts'
+import type { PlanView } from '../../agent/control/progress.ts'
+import { describeAwaited, describeSilent, namesIn, type Totals, totalsOf } from '../../agent/control/totals.ts'
 import { someOf } from '../../barrier/mod.ts'
 import { textLines } from '../../report/mod.ts'
 import { formatCount, formatNanoseconds, formatSeconds } from '../../shared/format.ts'

@@ -1,16 +1,15 @@
 /** Progress as plain lines: when a stage starts or ends, and every few seconds in between. Pure. */
 
+import type { AgentView, PlanView } from '../../agent/control/progress.ts'
+import { describePlanLeft } from '../../agent/control/time-left.ts'
 import {
-  type AgentView,
   describeAwaited,
   describeSilent,
   namesIn,
-  type PlanView,
   silentIn,
   type Totals,
   totalsOf,
-} from '../../agent/control/progress.ts'
-import { describePlanLeft } from '../../agent/control/time-left.ts'
+} from '../../agent/control/totals.ts'
 import { describeLoss, describeOpenBarrier, describeRelease, someOf } from '../../barrier/mod.ts'
 import { slowAgentsNow } from '../../report/mod.ts'
 import { HIT_BY, KILLED } from '../../shared/deeds.ts'

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { newPlanView, totalsOf, withDecision, withMembers, withProgress } from '../../../src/agent/control/progress.ts'
+import { newPlanView, withDecision, withMembers, withProgress } from '../../../src/agent/control/progress.ts'
+import { totalsOf } from '../../../src/agent/control/totals.ts'
 import { NOT_BEGUN } from '../../../src/io/mod.ts'
 import { planOf, sketchOf } from '../../results/runs.ts'
 

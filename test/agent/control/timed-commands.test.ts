@@ -18,14 +18,15 @@ function contactThatSays(answer: Answer, isCurrent = true) {
 /** The commands of a stage that begins now. */
 function begun(at: string, command = "'true'", contact = contactThatSays('yes'), earlier = '') {
   const yaml = planOf(`type: execute, during: [${earlier}{ at: ${at}, name: fault, command: ${command} }]`)
-  const commands = new TimedCommands(parsePlan(yaml), 'run', contact)
+  const onNotice = vi.fn()
+  const commands = new TimedCommands(parsePlan(yaml), 'run', contact, onNotice)
   onTestFinished(() => commands.cancel())
   const news: CommandNews[] = []
   commands.watch((one) => news.push(one))
   commands.decided({ ...sketchOf(yaml, [{ seconds: 1 }]).start, startAt: now() })
   const last = () => news.at(-1)?.actions.find(({ name }) => name === 'fault')
   const outcome = () => vi.waitUntil(() => last()?.hasEnded && last(), { timeout: 20_000, interval: 5 })
-  return { commands, news, last, outcome }
+  return { commands, onNotice, news, last, outcome }
 }
 
 it('counts the time of a command from the start of the load, if the agents start late', async () => {
@@ -83,8 +84,7 @@ it.each([
   ['never begins a fault, because the plan may have been aborted', '', 0, null],
 ])('while no agent answers, a command %s', async (_, earlier, sleptMs, exitCode) => {
   const contact = contactThatSays('unknown')
-  const { commands, outcome } = begun('100ms', "'true'", contact, earlier)
-  commands.onNotice = vi.fn()
+  const { commands, outcome, onNotice } = begun('100ms', "'true'", contact, earlier)
   commands.progressed(1, { seconds: 0.2 })
   contact.isCurrent = false
   vi.setSystemTime(Date.now() + sleptMs)
@@ -93,7 +93,7 @@ it.each([
   commands.viewed({ sequence: 1, agents: [] })
   expect(await outcome()).toMatchObject({ exitCode })
   const notices = exitCode === null ? [] : [[expect.stringContaining('the plan may have been aborted')]]
-  expect(vi.mocked(commands.onNotice).mock.calls).toEqual(notices)
+  expect(onNotice.mock.calls).toEqual(notices)
 })
 
 it('starts no command after its duration if a nap was too short to break the contact', async () => {
@@ -136,7 +136,7 @@ it.each([
 ])('the agents hear that a command of before will not run if %s', async (_, timeout, isDeserted) => {
   const barrier = `barrier: { type: best_effort, agent_barrier_timeout: ${timeout}, missed_threshold: 1, query_retries: 1 }`
   const yaml = planOf(`type: execute, ${barrier}, before: [{ name: drop, command: 'true' }]`)
-  const commands = new TimedCommands(parsePlan(yaml), 'run', contactThatSays('unknown', false))
+  const commands = new TimedCommands(parsePlan(yaml), 'run', contactThatSays('unknown', false), () => {})
   onTestFinished(() => commands.cancel())
   const told = Promise.withResolvers<CommandNews['actions']>()
   commands.watch(({ actions }) => actions.length > 0 && told.resolve(actions))

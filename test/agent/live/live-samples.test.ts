@@ -1,7 +1,8 @@
 /** The live chart of a stage: its rates must add up to the work done, however long the stage runs. */
 
 import { describe, expect, it } from 'vitest'
-import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../../../src/agent/control/progress.ts'
+import { newPlanView, withProgress } from '../../../src/agent/control/progress.ts'
+import { doneShare, timeShare, totalsOf } from '../../../src/agent/control/totals.ts'
 import { StageSamples } from '../../../src/agent/live/live-samples.ts'
 import { ProgressReports } from '../../../src/agent/progress-reports.ts'
 import { sum } from '../../../src/shared/numbers.ts'

@@ -148,8 +148,14 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Outco
     `${folder}/out`,
     ...(script.flags ?? []),
   )
-  const run = { command, runId: 'sample', plan, inputs: [] }
-  const peers = new HostPeers(run, launcher, script.flags === undefined ? [ownFolder()] : [])
+  const run = {
+    command,
+    runId: 'sample',
+    plan,
+    inputs: [],
+    ownFolders: script.flags === undefined ? [ownFolder()] : [],
+  }
+  const peers = new HostPeers(run, launcher)
   // This stands for the last screen.
   const onEnd = ({ aftermath }: Outcome) => aftermath && sayAftermath(aftermath)
   return await runOnPeers(peers, run, { stop, onEnd }).catch((error: unknown) => {

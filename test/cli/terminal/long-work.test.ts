@@ -1,7 +1,8 @@
 /** What the terminal and a log file say about work that takes long. */
 
 import { expect, it } from 'vitest'
-import { newPlanView, type PlanView, totalsOf, withProgress } from '../../../src/agent/control/progress.ts'
+import { newPlanView, type PlanView, withProgress } from '../../../src/agent/control/progress.ts'
+import { totalsOf } from '../../../src/agent/control/totals.ts'
 import { renderBlock } from '../../../src/cli/terminal/live-lines.ts'
 import { plainStatus } from '../../../src/cli/terminal/plain-lines.ts'
 import { NOT_BEGUN } from '../../../src/io/mod.ts'

@@ -3,7 +3,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
-import { startAgent } from '../../../src/agent/agent.ts'
+import { Agent } from '../../../src/agent/agent.ts'
 import { Observers } from '../../../src/agent/observer.ts'
 import { nextAttempt, readUnfinished, withNewsOf } from '../../../src/cli/session/resume/resumed-run.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
@@ -74,7 +74,7 @@ async function attempt({
         if (isUnderWay) void site.underWay().then(due.resolve)
       },
     })
-    const agent = startAgent({
+    const agent = new Agent({
       mesh,
       runId: RUN_ID,
       containment: resolveContainment(needsAllow ? plan.targetsFor(name) : [], true),

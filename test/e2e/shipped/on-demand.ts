@@ -102,7 +102,7 @@ export const USES: readonly Use[] = [
   {
     script: 'paceline run --attach old --hosts a',
     prints: /the mock refuses/,
-    loads: launch('remote/attach-hosts', 'remote/find-run', 'remote/hosted-run'),
+    loads: launch('remote/attach-hosts', 'remote/find-run'),
   },
   {
     script: 'paceline abort --run-id old --hosts a',

@@ -1,7 +1,7 @@
 /** Runs one plan on nodes in this process. Each has a real mesh on loopback, a real agent and a real engine. */
 
 import path from 'node:path'
-import { type Agent, startAgent } from '../../../src/agent/agent.ts'
+import { Agent } from '../../../src/agent/agent.ts'
 import type { LogEvent } from '../../../src/agent/events.ts'
 import { Observers } from '../../../src/agent/observer.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
@@ -78,7 +78,7 @@ export class Cluster {
     // As under `paceline run`, the plan may use its places. It only gets `--allow` if it changes objects that aren't its own.
     const changes = given.plan.stages.flatMap(({ workload = [] }) => workload.filter(changesObjects))
     const allowed = changes.some((entry) => entry.path.includes(LISTED_FOLDER)) ? plan.targetsFor(name) : []
-    const agent = startAgent({
+    const agent = new Agent({
       mesh,
       runId,
       containment: resolveContainment(allowed, true),

@@ -1,8 +1,5 @@
 /** Pods as hosts, through the user's kubectl and its current context. */
 
-import { type ChildProcess, spawn } from 'node:child_process'
-import { connect } from 'node:net'
-import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../../shared/errors.ts'
 import { listed, plural } from '../../../shared/format.ts'
@@ -10,13 +7,13 @@ import { describeFailure } from '../../../shared/system/failure.ts'
 import { HostError } from '../../../shared/system/host-error.ts'
 import { printable, shellWord } from '../../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
-import { BROKEN_OFF, Host, type Input, type Output, whyFailed } from '../remote/host.ts'
+import { type Host, whyFailed } from '../remote/host.ts'
 import { nameHosts } from '../remote/host-list.ts'
-import { KeptProgram } from '../remote/keeper.ts'
 import { attachCommand, type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
 import { sharedProblems, tableOf } from '../remote/problems.ts'
+import { LOG_IN, LOGGED_OUT, PodHost } from './pod-host.ts'
 import { accessOfClaim, adviceOn, type ClusterEvent, readEvents, StartProgress, waitOf } from './pod-start.ts'
-import { CONTAINER, RUN_LABEL } from './pod-template.ts'
+import { RUN_LABEL } from './pod-template.ts'
 import {
   claimOf,
   hasOwnClaims,
@@ -42,17 +39,6 @@ const GATHER_EACH_MS = 2
 const DELETE_SECONDS = 20
 const DELETE_TEN_SECONDS = 1
 
-/** Some container runtimes kill a command when its connection ends, but not its children. */
-const IN_BACKGROUND = 'exec 4<&0; "$@" <&4 4<&- & wait $!'
-
-/** A script prints this after its success, because kubectl also exits with 0 if its connection breaks. */
-const DONE = '[paceline: done]'
-
-/** What kubectl says if the user's token has expired, or if the program that renews it fails, as after the end of a single sign-on. */
-const LOGGED_OUT = /^error: You must be logged in|getting credentials: exec/m
-const FORBIDDEN = /^Error from server \(Forbidden\)/
-const LOG_IN = 'Log in to the cluster again, so that "kubectl get pods" works'
-
 export interface KubernetesOptions {
   readonly runId: string
   /** Null: the pods exist already, and can't be replaced. */
@@ -76,7 +62,7 @@ export class KubernetesLauncher implements Launcher {
   #isReleased = false
   /** The last look at the pods has failed, and the user knows it. */
   #isListFailing = false
-  /** It hasn't asked the cluster yet, so its answer is current for all who wait for it. */
+  /** The look that `goneOf` has scheduled. It hasn't asked the cluster yet, so its answer is current for all who wait for it. */
   #nextLook: Promise<ReadonlySet<string> | null> | null = null
   /** For a cleanup: the run's pods on nodes that don't answer. They keep their names and their results, and count as hosts that are down. */
   #stranded: readonly string[] = []
@@ -114,6 +100,10 @@ export class KubernetesLauncher implements Launcher {
     throw failed([`Cannot ${purpose}: ${whyFailed(output)}`, ...advice, ...login].join('. '))
   }
 
+  #create(what: string, manifest: object): Promise<string> {
+    return this.#kubectl(`create ${what}`, ['create', '-f', '-'], JSON.stringify(manifest))
+  }
+
   async acquire(): Promise<readonly string[]> {
     const { runId, pods } = this.#options
     if (pods === null) return await this.find()
@@ -136,13 +126,9 @@ export class KubernetesLauncher implements Launcher {
     this.#options = { ...this.#options, pods: { ...pods, isOnOneNode } }
     if (this.#isReleased) return []
     say(`Starting ${plural(agents, 'pod')}${volume === null ? '' : `, with the volume at ${volume.path}`}`)
-    this.#created = this.#kubectl(
-      'create the pods',
-      ['create', '-f', '-'],
-      JSON.stringify(podList(runId, { ...pods, isOnOneNode }, names)),
-    )
+    this.#created = this.#create('the pods', podList(runId, { ...pods, isOnOneNode }, names))
     await this.#created
-    await this.#started(agents)
+    await this.#untilRunning(agents)
     if (this.#isReleased) return []
     const nodes = new Set(this.#pods.map(({ node }) => node)).size
     if (nodes < agents && !isOnOneNode)
@@ -181,7 +167,7 @@ export class KubernetesLauncher implements Launcher {
     return true
   }
 
-  /** The user may switch to another context during the run. Inside a cluster there is none. */
+  /** Remembers the current context and namespace, because the user may switch during the run. Inside a cluster there is no context. */
   async #keepContext(): Promise<void> {
     const format = 'jsonpath={.current-context}{"\\n"}{.contexts[0].context.namespace}'
     const { stdout } = await runClient('kubectl', [...this.#flags, 'config', 'view', '--minify', '-o', format])
@@ -190,14 +176,15 @@ export class KubernetesLauncher implements Launcher {
     this.#namespace ??= namespace || null
   }
 
+  /** Asks the cluster for the run's pods, and remembers them in `#pods`. */
   async #list(): Promise<readonly Pod[]> {
     const pods = readPods(await this.#kubectl('list the pods', ['get', 'pods', this.#selector, '-o', 'json']))
     this.#pods = pods.filter(({ name }) => !this.#stranded.includes(name))
     return this.#pods
   }
 
-  /** Throws a PacelineError `PODS_NOT_STARTED` with the reason for each pod. */
-  async #started(count: number): Promise<void> {
+  /** Waits until `count` pods run, and says what they wait for. Throws a PacelineError `PODS_NOT_STARTED` with the reason for each pod. */
+  async #untilRunning(count: number): Promise<void> {
     const since = performance.now()
     let answeredAt = since
     const progress = new StartProgress()
@@ -279,11 +266,7 @@ export class KubernetesLauncher implements Launcher {
       await this.#kubectl('delete the pod', ['delete', 'pod', target, '--wait=false', '--ignore-not-found'])
       return
     }
-    const created = this.#kubectl(
-      'create the pod',
-      ['create', '-f', '-'],
-      JSON.stringify(podNamed(target, runId, pods)),
-    )
+    const created = this.#create('the pod', podNamed(target, runId, pods))
     this.#created = Promise.allSettled([this.#created, created])
     await created
   }
@@ -311,13 +294,8 @@ export class KubernetesLauncher implements Launcher {
   }
 
   async #ownClaims(): Promise<string[]> {
-    const names = await this.#kubectl('list the claims', [
-      'get',
-      'pvc',
-      `${this.#selector},${OWN_CLAIM_LABEL}`,
-      '-o',
-      'name',
-    ])
+    const selector = `${this.#selector},${OWN_CLAIM_LABEL}`
+    const names = await this.#kubectl('list the claims', ['get', 'pvc', selector, '-o', 'name'])
     return names.split('\n').filter(Boolean)
   }
 
@@ -381,64 +359,4 @@ function notStarted(count: number, all: number, lines: readonly string[]): Pacel
     'PODS_NOT_STARTED',
     [`Cannot start: ${count} of ${all} pods did not start`, ...lines].join('\n'),
   )
-}
-
-class PodHost extends Host {
-  readonly #flags: readonly string[]
-
-  constructor({ name, address }: Pod, flags: readonly string[]) {
-    super(name, address === null ? [] : [address])
-    this.#flags = flags
-  }
-
-  #execArguments(words: readonly string[]): string[] {
-    return [...this.#flags, 'exec', '-i', this.target, '-c', CONTAINER, '--', 'sh', '-c', IN_BACKGROUND, 'sh', ...words]
-  }
-
-  protected spawn(words: readonly string[]): ChildProcess {
-    const child = spawn('kubectl', this.#execArguments(words), { stdio: 'pipe', detached: true })
-    createInterface(child.stderr).on('line', (line) => {
-      if (LOGGED_OUT.test(line))
-        this.refusal ??= new HostError('KUBERNETES_FAILED', this.target, `${printable(line)}. ${LOG_IN}`)
-      if (FORBIDDEN.test(line)) this.refusal ??= new HostError('KUBERNETES_FAILED', this.target, printable(line))
-    })
-    return child
-  }
-
-  /** The code is only 0 if the whole output has arrived. */
-  override async run(script: string, args?: readonly string[], input?: Input): Promise<Output> {
-    const output = await super.run(`(\n${script}\n) && printf '${DONE}'`, args, input)
-    const end = output.stdout.lastIndexOf(DONE)
-    if (end !== -1) return { ...output, stdout: output.stdout.subarray(0, end) }
-    return output.code === 0 ? { ...output, code: null, stderr: BROKEN_OFF } : output
-  }
-
-  override commandLine(script: string, args: readonly string[]): readonly string[] {
-    return ['kubectl', ...this.#execArguments(this.words(script, args))]
-  }
-
-  /** kubectl may also end with 0 if its connection is closed. */
-  isDisconnect(code: number): boolean {
-    return code === 0 || code === 1
-  }
-
-  /** `kubectl port-forward` ends when a connection is refused, so each connection gets its own. */
-  async reach(port: number): Promise<string> {
-    return await this.tunnel((socket) => {
-      const words = [...this.#flags, 'port-forward', '--address=127.0.0.1', this.target, `:${port}`]
-      const child = spawn('kubectl', words, { stdio: ['ignore', 'pipe', 'ignore'], detached: true })
-      if (child.pid === undefined) return child
-      const kept = new KeptProgram(child.pid)
-      child.once('exit', () => kept.end())
-
-      createInterface(child.stdout).once('line', (line) => {
-        const local = Number(/127\.0\.0\.1:(\d+)/.exec(line)?.[1] ?? 0)
-        if (local === 0) return void socket.destroy()
-        const forwarded = connect(local, '127.0.0.1').setNoDelay()
-        forwarded.on('error', () => socket.destroy())
-        socket.pipe(forwarded).pipe(socket)
-      })
-      return child
-    })
-  }
 }

@@ -93,19 +93,14 @@ export function podNamed(name: string, runId: string, options: PodOptions): obje
   const requests = Object.fromEntries(Object.entries(USUAL_REQUESTS).filter(([name]) => !(name in limits)))
   const labels = labelsOf(runId)
   const otherPods = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: labels } }
-  const mounts = [
+  const mounts: { name: string; mountPath: string; source: object }[] = [
     { name: 'cache', mountPath: CACHE, source: { emptyDir: {} } },
-    ...(volume?.path === '/tmp' ? [] : [{ name: 'files-0', mountPath: '/tmp', source: { emptyDir: {} } }]),
-    ...(volume === null
-      ? []
-      : [
-          {
-            name: 'storage',
-            mountPath: volume.path,
-            source: sourceOf(volume, hasOwnClaims(options) ? claimOf(name) : null, labels),
-          },
-        ]),
   ]
+  if (volume?.path !== '/tmp') mounts.push({ name: 'files-0', mountPath: '/tmp', source: { emptyDir: {} } })
+  const ownClaim = hasOwnClaims(options) ? claimOf(name) : null
+  if (volume !== null)
+    mounts.push({ name: 'storage', mountPath: volume.path, source: sourceOf(volume, ownClaim, labels) })
+
   const spec = {
     restartPolicy: 'Never',
     automountServiceAccountToken: false,

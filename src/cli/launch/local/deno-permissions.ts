@@ -1,7 +1,13 @@
-/** Deno starts a child process without permissions. A local peer gets those that this process has, and no more. */
+/** Starts a local peer on Deno, which gives a child process no permissions. The peer gets those that this process has, and no more. */
 
-import { dirname } from 'node:path'
-import { node } from '../../arguments/command-table.ts'
+import { tmpdir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Plan } from '../../../plan/mod.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { localPath } from '../../../shared/schemes.ts'
+import { keyPlaces, rendezvousDir, userFolderIn } from '../../../shared/system/user-folder.ts'
+import { node, type Options } from '../../arguments/command-table.ts'
 
 interface Question {
   readonly name: 'read' | 'write' | 'net' | 'env' | 'sys' | 'run' | 'ffi'
@@ -56,16 +62,11 @@ const ASKED: Readonly<Record<'net' | 'env' | 'sys' | 'run', readonly string[]>> 
 }
 const DETAIL = { net: 'host', env: 'variable', sys: 'kind', run: 'command' } as const
 
-/** Whether this is an executable made by `deno compile`. */
-export function isStandalone(): boolean {
-  return Deno.build.standalone === true
-}
-
 /**
  * Returns the flags of `deno run` that give a local peer the permissions of this process, and no more. `folders`: the files and folders
  * that a peer uses.
  */
-export function ownPermissions(folders: readonly string[]): string[] {
+function ownPermissions(folders: readonly string[]): string[] {
   const has = (question: Question): boolean => Deno.permissions.querySync(question).state === 'granted'
   const partial = NAMES.filter((name) => !has({ name }))
   if (partial.length === 0) return ['-A']
@@ -92,4 +93,40 @@ function hasWhole(name: 'read' | 'write', path: string): boolean {
 function widest(name: 'read' | 'write', path: string): string {
   const parent = dirname(path)
   return parent !== path && hasWhole(name, parent) ? widest(name, parent) : path
+}
+
+/** Returns this program as a command line, with the permissions for these agents' places. `scratch`: the folder of their logs. */
+export function programOnDeno(
+  {
+    names,
+    plan,
+    command: { secretFile },
+  }: { readonly names: readonly string[]; readonly plan: Plan; readonly command: Options<'run'> },
+  scratch: string,
+): readonly [string, ...string[]] {
+  // An executable made by `deno compile` contains its permissions.
+  if (Deno.build.standalone === true) return [process.execPath]
+
+  const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
+  const storage = names
+    .flatMap((name) => [...plan.targetsFor(name), ...plan.placesFor(name).map(({ uri }) => uri)])
+    .map((uri) => localPath(uri) ?? uri)
+    .filter((path) => path.startsWith('/'))
+  const defaults = ['.', 'paceline', join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) => resolve(one))
+  const folders = [
+    place('../../../../'),
+    scratch,
+    ...defaults,
+    ...storage,
+    ...(secretFile === null ? keyPlaces().filter(canHoldKey).slice(0, 1) : [secretFile]),
+  ]
+  // A package has no deno.json that tells Deno to use the dependencies that npm has installed.
+  const main = import.meta.url.endsWith('.ts')
+    ? [place('../../main.ts')]
+    : ['--node-modules-dir=manual', place('../../main.js')]
+  return [process.execPath, 'run', ...ownPermissions(folders), ...main]
+}
+
+function canHoldKey(place: string): boolean {
+  return orElse(() => userFolderIn(place), null) !== null
 }

@@ -7,25 +7,21 @@ import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import type { LogLine } from '../../../agent/events.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { makeFolder } from '../../../results/mod.ts'
-import { faultFlagsIn } from '../../../shared/deeds.ts'
 import { inputError } from '../../../shared/errors.ts'
 import { EXIT_TERMINATED } from '../../../shared/exit-codes.ts'
-import { orElse } from '../../../shared/io-errors.ts'
-import { localPath } from '../../../shared/schemes.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { checkAddressSpace } from '../../../shared/system/process-limits.ts'
-import { keyPlaces, rendezvousDir, userFolderIn } from '../../../shared/system/user-folder.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
+import { agentFlags } from '../../session/agent-flags.ts'
 import { say } from '../../terminal/say.ts'
 import { eventsIn } from '../peer-log.ts'
 import { AgentProcess, type Exit, KILLED_MS, programOnNode } from './agent-process.ts'
-import { isStandalone, ownPermissions } from './deno-permissions.ts'
+import { programOnDeno } from './deno-permissions.ts'
 import { followLog } from './follow-log.ts'
 
 export interface LocalPeersOptions {
@@ -60,12 +56,6 @@ export interface PeerFailure {
   readonly exitCode: number
 }
 
-interface LocalPeer {
-  readonly name: string
-  /** Resolves when its last process has ended. */
-  readonly ended: Promise<void>
-}
-
 interface Started {
   /** Resolves to the signal that ended the process, or null. */
   readonly exited: Promise<NodeJS.Signals | null>
@@ -82,7 +72,6 @@ export class LocalPeers {
   /** Private folder for the peers' logs and result folders, which contain the plan. */
   readonly scratch: string
   readonly #options: LocalPeersOptions
-  readonly #peers: LocalPeer[] = []
   /** The latest process of each peer. */
   readonly #processes = new Map<string, ChildProcess>()
   readonly #formerLogs = new Map<string, string[]>()
@@ -104,10 +93,10 @@ export class LocalPeers {
     if (note !== null && task?.name === task?.all[0]) say(`note: ${note}`)
 
     await makeScratch(this.scratch)
-    for (const name of this.#options.names) {
-      this.#peers.push({ name, ended: this.#keepRunning(name, await this.#spawn(name)) })
-    }
-    void Promise.all(this.#peers.map((peer) => peer.ended)).then(() => {
+
+    const lives: Promise<void>[] = []
+    for (const name of this.#options.names) lives.push(this.#keepRunning(name, await this.#spawn(name)))
+    void Promise.all(lives).then(() => {
       this.#haveEnded = true
       this.#allEnded.resolve()
     })
@@ -167,7 +156,7 @@ export class LocalPeers {
 
   /** The message of a warning that any peer has logged; null if none has. */
   async warningOf(code: string): Promise<string | null> {
-    for (const { name } of this.#peers) {
+    for (const name of this.#processes.keys()) {
       const warning = (await eventsIn(this.logOf(name), ['node.warning'])).find((one) => one.code === code)
       if (warning !== undefined) return warning.message
     }
@@ -200,11 +189,6 @@ export class LocalPeers {
     return path.join(this.scratch, 'results', name)
   }
 
-  /** The end of a peer's standard error. */
-  #wordsOf(name: string): string {
-    return path.join(this.scratch, `${name}.err`)
-  }
-
   /** Starts the peer again whenever it is killed and may come back. */
   async #keepRunning(name: string, first: Started): Promise<void> {
     const { signal } = this.#stopping
@@ -233,21 +217,22 @@ export class LocalPeers {
     return isKilled && hasRejoin(plan) ? RESTART_MS : null
   }
 
+  /** Starts one process of a peer, with an empty log. */
   async #spawn(name: string): Promise<Started> {
     const { runId, plan, command, task, onEvent } = this.#options
-    const { secretFile, allow, endpoint } = command
     const log = this.logOf(name)
     await writeFile(log, '')
+    const where = task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }
     const flags = flagWords({
-      ...{ runId, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
-      insecure: command.insecure,
-      proxy: command.proxy,
-      vmIdentity: command.vmIdentity,
-      ...faultFlagsIn(command),
-      results: 'reports',
-      ...(task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }),
+      runId,
+      out: this.#outOf(name),
+      secretFile: command.secretFile,
+      ...agentFlags(command, plan),
+      ...where,
     })
-    const agent = AgentProcess.get(name, ownProgram(this.#options, this.scratch))
+
+    const program = process.versions.deno === undefined ? programOnNode() : programOnDeno(this.#options, this.scratch)
+    const agent = AgentProcess.get(name, program)
     this.#processes.set(name, agent.child)
     // The run may have ended while the file was written.
     if (this.#stopping.signal.aborted) agent.child.kill('SIGKILL')
@@ -261,7 +246,7 @@ export class LocalPeers {
   /** Keeps the last words of a process, reports it if it has failed, and returns the signal that has ended it. */
   async #noteExit(name: string, { code, signal, words }: Exit): Promise<NodeJS.Signals | null> {
     // The disk may be full.
-    if (words !== '') await writeFile(this.#wordsOf(name), `${words}\n`).catch(() => {})
+    if (words !== '') await writeFile(path.join(this.scratch, `${name}.err`), `${words}\n`).catch(() => {})
 
     const isPlanned = this.#options.command.kill.length > 0 && signal === 'SIGKILL'
     if (code === 2 || code === EXIT_TERMINATED || (code === null && !isPlanned)) {
@@ -285,39 +270,4 @@ async function makeScratch(folder: string): Promise<void> {
       error,
     )
   }
-}
-
-function canHoldKey(place: string): boolean {
-  return orElse(() => userFolderIn(place), null) !== null
-}
-
-/** This program on this runtime, as a command line. */
-function ownProgram(
-  { names, plan, command: { secretFile } }: LocalPeersOptions,
-  scratch: string,
-): readonly [string, ...string[]] {
-  if (process.versions.deno === undefined) return programOnNode()
-  // An executable made by `deno compile` contains its permissions.
-  if (isStandalone()) return [process.execPath]
-
-  const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
-  const storage = names
-    .flatMap((name) => [...plan.targetsFor(name), ...plan.placesFor(name).map(({ uri }) => uri)])
-    .map((uri) => localPath(uri) ?? uri)
-    .filter((path) => path.startsWith('/'))
-  const defaults = ['.', 'paceline', path.join(tmpdir(), 'paceline'), rendezvousDir(), tmpdir()].map((one) =>
-    path.resolve(one),
-  )
-  const folders = [
-    place('../../../../'),
-    scratch,
-    ...defaults,
-    ...storage,
-    ...(secretFile === null ? keyPlaces().filter(canHoldKey).slice(0, 1) : [secretFile]),
-  ]
-  // A package has no deno.json that tells Deno to use the dependencies that npm has installed.
-  const main = import.meta.url.endsWith('.ts')
-    ? [place('../../main.ts')]
-    : ['--node-modules-dir=manual', place('../../main.js')]
-  return [process.execPath, 'run', ...ownPermissions(folders), ...main]
 }

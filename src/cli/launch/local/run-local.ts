@@ -23,11 +23,11 @@ import type { Removal } from '../slurm/other-nodes.ts'
 import { leaveLocalPeers, removeOwnFolders } from './leave-local.ts'
 import { LocalPeers, type LocalPeersOptions } from './local-peers.ts'
 
-interface LocalRun extends Pick<NewRun, 'command' | 'runId' | 'plan'>, Pick<LocalPeersOptions, 'task' | 'onEvent'> {
+interface LocalRun
+  extends Pick<NewRun, 'command' | 'runId' | 'plan' | 'ownFolders'>,
+    Pick<LocalPeersOptions, 'task' | 'onEvent'> {
   readonly secret: Uint8Array | null
-  /** Folders on the storage that only this run uses. They are removed at the end. */
-  readonly ownFolders: readonly string[]
-  /** Under srun: finds out what becomes of those folders on the other nodes. */
+  /** Under srun: finds out what becomes of the run's own folders on the other nodes. */
   readonly onRemoval?: (removal: Removal) => Promise<void>
 }
 
@@ -35,7 +35,7 @@ interface LocalRun extends Pick<NewRun, 'command' | 'runId' | 'plan'>, Pick<Loca
  * Returns the local peers of a run from the command line, which aren't started yet. It first checks the flags, applies `--env-file`, and
  * prints the run's first lines.
  */
-export async function localPeersFor(given: NewRun & Pick<LocalRun, 'ownFolders'>): Promise<PeerSet> {
+export async function localPeersFor(given: NewRun): Promise<PeerSet> {
   const { command } = given
   const names = namesFor(given)
   const plan = withAgents(given.plan, names)
@@ -59,6 +59,9 @@ export async function localPeersFor(given: NewRun & Pick<LocalRun, 'ownFolders'>
   return peers
 }
 
+/** The settings of `steps` that say which agents work. */
+const AGENT_STEPS: readonly string[] = ['agents', 'agent']
+
 type Planned = Pick<LocalRun, 'command' | 'plan'>
 
 /** Returns the names of the agents that a command starts on this machine for a plan. */
@@ -79,12 +82,9 @@ function describeStart({ command, plan }: Planned, peers: readonly string[]): st
   const names = plan.wanted.kind === 'names' ? plan.wanted.names : peers
   const start = `Starting ${plural(names.length, 'agent')} on this machine${reasonFor({ command, plan }, names.length)}`
   // Agents share the work of an epoch, for example, or `steps` says how many of them work.
-  const isMultiplied = plan.outline.stages.some(
-    ({ metrics, iterations }) =>
-      metrics.length > 0 &&
-      iterations.some(
-        ({ isUneven, steps }) => !isUneven && !steps.some(({ setting }) => setting === 'agents' || setting === 'agent'),
-      ),
+  const measured = plan.outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
+  const isMultiplied = measured.some(
+    ({ isUneven, steps }) => !isUneven && !steps.some(({ setting }) => AGENT_STEPS.includes(setting)),
   )
   if (names.length < 2 || !isMultiplied || plan.outline.madeBy === 'diagnose') return `${start}.`
   // The plan's own agents may each have another load.
@@ -107,10 +107,12 @@ export async function runOnLocalPeers(given: Omit<LocalRun, 'runId'>, caller: Ca
   return await runOnPeers(localPeerSet(run), run, caller)
 }
 
+/** Returns the local peers in the form that `runOnPeers` takes from every launcher. */
 function localPeerSet(run: LocalRun): PeerSet {
   const { command, runId, plan, task, ownFolders, onEvent, onRemoval } = run
   const names = task === undefined ? namesFor(run) : [task.name]
   const peers = new LocalPeers({ runId, names, plan, command, task, onEvent })
+  /** Undefined until `start` is called. */
   let starting: Promise<void> | undefined
   return {
     isHere: true,

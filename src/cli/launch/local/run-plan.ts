@@ -2,7 +2,8 @@
 
 import { addAbortListener } from 'node:events'
 import { z } from 'zod'
-import { type AgentState, type PlanView, totalsOf } from '../../../agent/control/progress.ts'
+import type { AgentState, PlanView } from '../../../agent/control/progress.ts'
+import { totalsOf } from '../../../agent/control/totals.ts'
 import type { LogLine } from '../../../agent/events.ts'
 import { type RunSummary, verdictWords } from '../../../criteria/mod.ts'
 import { agentsNotice, type Plan, readPlanFile, withAgents } from '../../../plan/mod.ts'

@@ -7,7 +7,7 @@ import { unlessAborted } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { tellEnd } from '../../session/ending.ts'
-import { readEnvironment } from '../../session/env-file.ts'
+import { variablesForHosts } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { type Heard, withAddition } from '../../session/outcome.ts'
@@ -20,13 +20,12 @@ import { launcherOfRun } from '../launchers.ts'
 import { type LiveView, startLiveView } from '../live-view.ts'
 import { type Servers, startServers } from '../servers/start-servers.ts'
 import { nothingFound } from './collect-results.ts'
-import { type FoundRun, findRun, howStarted } from './find-run.ts'
+import { type FoundRun, findRun, howStarted, joinOnHosts } from './find-run.ts'
 import { nameHosts } from './host-list.ts'
-import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
+import { HostedRun, UNHEARD } from './hosted-run.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { joinListings, listOn, listScheduled } from './list-runs.ts'
 import { nameRuns } from './name-runs.ts'
-import { shellVariables } from './remote-peer.ts'
 import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
 import { type HowStarted, startedText } from './started.ts'
 
@@ -41,6 +40,7 @@ interface Attaching {
 }
 
 interface Attached extends Attaching {
+  readonly launcher: Launcher
   readonly found: FoundRun
   /** Null for a run of an earlier release. */
   readonly started: HowStarted | null
@@ -80,10 +80,11 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
   const started = await howStarted(answering, runId)
   const ownFolders = started?.ownFolders ?? []
   await using run = new HostedRun(peers, { runId, launcher, targets, silent, ownFolders, out: command.out })
-  return await followToEnd(launcher, { ...attaching, found, started, run })
+  return await followToEnd({ ...attaching, launcher, found, started, run })
 }
 
-async function followToEnd(launcher: Launcher, attached: Attached): Promise<number> {
+/** Follows the plan while it runs, makes its results, and leaves the peers unless it goes on. Returns the exit code. */
+async function followToEnd(attached: Attached): Promise<number> {
   const { runId, found, run, stop, live } = attached
   const heard = await listen(attached)
   if (heard === UNHEARD && attached.servers) {
@@ -93,26 +94,26 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   }
   await attached.servers?.close()
   const concluded = await run.conclude(heard, stop.orderly)
-  const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
+  const end = concluded.status === 'interrupted' ? leftAlone(concluded, attached) : concluded
 
   // A user who stops watching leaves the run alone.
   if (!end.results?.isWhole) {
     const outcome = await settle(end, {})
-    tell(outcome, launcher, attached)
+    tell(outcome, attached)
     return outcome.exit
   }
 
   const outcome = await endRun(end, {
     started: 'yes',
     leave: (leaving) => forgetGone(runId, found).then(() => run.leave(leaving)),
-    tell: (told) => tell(told, launcher, attached),
+    tell: (told) => tell(told, attached),
   })
   await live?.linger(outcome, stop.orderly)
   return outcome.exit
 }
 
-/** Ctrl-C only ends the watching, so the last lines must not offer a cleanup. */
-function leftAlone(end: Heard, launcher: Launcher, { runId, command, state, found }: Attached): Heard {
+/** Returns the outcome after Ctrl-C. That only ends the watching, so the last lines must not offer a cleanup. */
+function leftAlone(end: Heard, { launcher, runId, command, state, found }: Attached): Heard {
   const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
   const stop = abortCommand(runId, state?.secret == null ? launcher.flagsFor(found.targets) : {})
   const stays = `The run stays on its hosts: "${again}" follows it again, and "${stop}" stops it`
@@ -139,7 +140,7 @@ async function listen(attached: Attached): Promise<Heard> {
   return UNHEARD
 }
 
-/** Null if no agent tells its plan: they may have ended with it a moment ago. */
+/** Joins the run's mesh, and follows its plan. Null if no agent tells of a plan: they may have ended with it a moment ago. */
 async function followLive(attached: Attached, state: StateWithKey): Promise<Heard | null> {
   const { command, runId, run, stop } = attached
   const { session } = run
@@ -151,7 +152,7 @@ async function followLive(attached: Attached, state: StateWithKey): Promise<Hear
   const running = await findPlan(mesh, runId).catch(nullIf('NO_PLAN'))
   if (running === null) return null
   const { plan, submission } = running
-  attached.run.tellEnds(mesh)
+  run.tellEnds(mesh)
   if (hasRejoin(plan)) await keepPeers(attached, state, plan, mesh)
 
   return await followSession({
@@ -195,25 +196,16 @@ async function keepPeers(
   })
 
   try {
-    const { command, ownFolders } = started
-    const environment = command.envFile === null ? {} : shellVariables(await readEnvironment(command.envFile))
-    const settings = {
-      runId,
-      command,
-      plan,
-      environment,
-      ownFolders,
-      secret: state.secret,
-      started: startedText(started),
-    }
+    const environment = await variablesForHosts(started.command.envFile)
+    const settings = { ...started, runId, plan, environment, secret: state.secret, started: startedText(started) }
     run.keepPeers(agents, { settings, mesh })
   } catch (error) {
     say(`warning: lost peers won't be started again: ${describeFailure(error).message}`)
   }
 }
 
-/** A cleanup command in the last lines gets the flags of the start. */
-function tell(end: Heard, launcher: Launcher, { command, runId, state, found, started }: Attached): void {
+/** Prints the last screen. A cleanup command on it gets the flags of the run's start. */
+function tell(end: Heard, { launcher, command, runId, state, found, started }: Attached): void {
   const ofNow = { ...command, hostsFile: null, ...launcher.flagsFor(found.targets), port: state?.port ?? command.port }
   const flags = { ...(started?.command ?? ofNow), json: command.json }
 
@@ -222,13 +214,13 @@ function tell(end: Heard, launcher: Launcher, { command, runId, state, found, st
   tellEnd({ ...end, commandHandlesData }, runId, flags)
 }
 
-/** Not while the plan runs: with `rejoin`, these peers may still be replaced. */
+/** Removes the peers that are gone from the saved run. Don't call it while the plan runs: with `rejoin`, they may still be replaced. */
 async function forgetGone(runId: string, { peers, gone }: FoundRun): Promise<void> {
   const folders = peers.filter(({ state }) => state === 'gone').map(({ at }) => at.folder)
   await forgetPeers(runId, folders, gone)
 }
 
-/** The ID may be wrong, so the error names the runs that the hosts do have. */
+/** Returns the error for a run that no host has. The ID may be wrong, so it names the runs that the hosts do have. */
 async function notFound(launcher: Launcher, { runId, command }: Attaching, found: FoundRun): Promise<PacelineError> {
   const answering = found.hosts.filter(({ target }) => !found.silent.includes(target))
   const listing = joinListings(await Promise.all([...answering.map(listOn), listScheduled(launcher)]))

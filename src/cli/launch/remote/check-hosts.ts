@@ -58,60 +58,56 @@ export async function checkHosts(
   progress = new HostProgress(),
 ): Promise<ReadyHost[]> {
   const connected: Host[] = []
-  const connect = async (target: string): Promise<Host> => {
-    const host = await launcher.connect(target)
-    connected.push(host)
-    return host
-  }
   const listings = new Map<PlannedHost, Listing>()
   let noProgram: PacelineError | undefined
-  const checked = await progress.all(
-    'Checking hosts',
-    hosts.map((planned) =>
-      connect(planned.target)
-        .then((host) => checkHost(planned, host, needs, (listing) => listings.set(planned, listing)))
-        .catch((error: unknown) => {
-          if (isNoProgram(error)) noProgram = error
-          return [problemIn(error)]
-        }),
-    ),
-  )
-  const rows = checked.flatMap((one, at) =>
-    'host' in one ? [] : one.map((text): Problem => [hosts[at]?.target ?? '', text]),
-  )
+  const check = async (planned: PlannedHost): Promise<ReadyHost | Problem[]> => {
+    try {
+      const host = await launcher.connect(planned.target)
+      connected.push(host)
+      const checked = await checkHost(planned, host, needs, (listing) => listings.set(planned, listing))
+      return Array.isArray(checked) ? checked.map((text) => [planned.target, text]) : checked
+    } catch (error) {
+      if (isNoProgram(error)) noProgram = error
+      return [[planned.target, problemIn(error)]]
+    }
+  }
+  const checked = await progress.all('Checking hosts', hosts.map(check))
+
   const ready = checked.filter((one) => 'host' in one)
+  const unfit = checked.flatMap((one) => ('host' in one ? [] : one))
   const listing = joinListings(hosts.flatMap((planned) => listings.get(planned) ?? []))
-  const running = nameRunning(listing, launcher)
+  const otherRuns = nameRunning(listing, launcher)
+  const closeAllBut = (kept: readonly ReadyHost[]) => {
+    const unused = new Set(connected).difference(new Set(kept.map(({ host }) => host)))
+    return Promise.all([...unused].map((host) => host.close()))
+  }
 
   try {
     // A missing program is this machine's problem, so it doesn't belong in the table of hosts.
-    if (noProgram !== undefined) throw withLines(noProgram, running)
-
+    if (noProgram !== undefined) throw withLines(noProgram, otherRuns)
     if (cleanupRun !== null) checkHasEnded(cleanupRun, listing, launcher)
 
     const { grant, problems } = await tryRights(ready, needs.writtenBy)
-    const leavesOut = cleanupRun !== null && ready.length > 0
-    if (problems.length > 0 || (rows.length > 0 && !leavesOut)) {
-      throw withLines(hostsNotReady([...rows, ...problems], hosts.length), running)
+    const mayLeaveOut = cleanupRun !== null && ready.length > 0
+    if (problems.length > 0 || (unfit.length > 0 && !mayLeaveOut)) {
+      throw withLines(hostsNotReady([...unfit, ...problems], hosts.length), otherRuns)
     }
-    if (rows.length > 0) {
-      say(`warning: the cleanup goes on without these hosts\n${tableOf(rows).join('\n')}`)
-      const used = new Set(ready.map(({ host }) => host))
-      await Promise.all(connected.filter((host) => !used.has(host)).map((host) => host.close()))
-    }
-    if (running.length > 0)
-      say(['warning: these hosts have another run, whose load may change your figures', ...running].join('\n'))
+
+    if (unfit.length > 0) say(`warning: the cleanup goes on without these hosts\n${tableOf(unfit).join('\n')}`)
+    await closeAllBut(ready)
+    if (otherRuns.length > 0)
+      say(['warning: these hosts have another run, whose load may change your figures', ...otherRuns].join('\n'))
     noteAddressLimits(ready)
     warnOfNeighbors(ready, hosts.length)
     if (grant !== null) say(`note: ${describeGrant(grant, ready)}`)
     return ready.map((one) => ({ ...one, grant }))
   } catch (error) {
-    await Promise.all(connected.map((host) => host.close()))
+    await closeAllBut([])
     throw error
   }
 }
 
-/** An agent that has only lost its link to the others may still write. */
+/** Throws STILL_RUNNING if a host has a process of the run. An agent that has only lost its link to the others may still write. */
 function checkHasEnded(runId: string, { peers, foreign }: Listing, launcher: Launcher): void {
   const targets = [
     ...peers.flatMap((peer) => (peer.isAlive && peer.runId === runId ? peer.at.host.target : [])),
@@ -173,7 +169,7 @@ export async function checkHost(
   }
 }
 
-/** Another port would put a second load on the storage, so it is no cure while a run is there. */
+/** Describes a port that is in use. While a run is there, it doesn't advise another port: that would put a second load on the storage. */
 function portProblem(port: number, listing: Listing | null): string {
   const running = listing === null ? [] : [...listing.peers.filter(({ isAlive }) => isAlive), ...listing.foreign]
   if (running.length === 0) return `port ${port} is in use; choose another one with --port`
@@ -182,7 +178,7 @@ function portProblem(port: number, listing: Listing | null): string {
   return `port ${port} is in use, and the host is busy with ${runIds.join(' and ')}; wait for its end, or stop it`
 }
 
-/** If the host doesn't name its C library, the first start of the program decides. */
+/** Returns why the program can't run on a host, or null. If the host doesn't name its C library, the first start decides. */
 function whyUnsupported({ platform, libc }: HostFacts): string | null {
   if (!platform.startsWith('linux-')) return `runs ${platform}; use a host with Linux on x64 or arm64`
 

@@ -34,11 +34,8 @@ export async function collectResults(
   // Of two peers with the same decisions, one may have been killed before it had completed its files.
   const rank = ({ state }: HostedPeer): number => (state === 'decided' ? 0 : 1)
   const answering = peers.filter(({ hasFiles }) => hasFiles).sort((a, b) => rank(a) - rank(b))
-  if (answering.length === 0)
-    throw nothingLeft(
-      runId,
-      peers.map(({ target }) => target),
-    )
+  const targets = peers.map(({ target }) => target)
+  if (answering.length === 0) throw nothingLeft(runId, targets)
 
   const written = await writtenBy(answering.map(({ at }) => at))
   const [first] = written
@@ -48,11 +45,11 @@ export async function collectResults(
   }
 
   const most = await withEarlier(first, out)
-  const dir = most.known ?? (await newFolder(path.resolve(out, most.folder)))
+  const dir = most.betterBase ?? (await newFolder(path.resolve(out, most.folder)))
   try {
     await fetchInto(dir, most, written)
   } catch (error) {
-    if (most.known === null) await rm(dir, { recursive: true, force: true })
+    if (most.betterBase === null) await rm(dir, { recursive: true, force: true })
     throw error
   }
 
@@ -62,16 +59,20 @@ export async function collectResults(
     const names = nameHosts(written.map(({ at }) => at.name))
     say(`note: these results only have what ${names} knew. What an earlier command had heard stays in ${most.earlier}`)
   }
-  if (begun === null || path.resolve(begun.dir) === dir) return end
+  return begun === null || path.resolve(begun.dir) === dir ? end : await replaceBegun(begun.dir, dir, end)
+}
+
+/** Gives the fetched folder `dir` the place of the command's own partial one, if that has nothing that would be lost. */
+async function replaceBegun(begun: string, dir: string, end: Outcome): Promise<Outcome> {
   if (!isDecided(end) || !end.results?.isWhole) {
     // After a power cut, it may be the only witness of the last writes.
-    say(`note: what this command had heard itself stays in ${begun.dir}`)
+    say(`note: what this command had heard itself stays in ${begun}`)
     return end
   }
 
-  if (!(await removePartial(begun.dir))) return end
-  await rename(dir, begun.dir)
-  return { ...end, results: { dir: begun.dir, isWhole: true } }
+  if (!(await removePartial(begun))) return end
+  await rename(dir, begun)
+  return { ...end, results: { dir: begun, isWhole: true } }
 }
 
 /**
@@ -94,9 +95,9 @@ function nothingLeft(runId: string, targets: readonly string[]): PacelineError {
   return new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
 }
 
-/** The folder of the peer that knows `most`, and the reports that only the others have. */
+/** Fetches the folder of the peer that knows `most`, and the reports that only the others have. */
 async function fetchInto(dir: string, most: Most, written: readonly Written[]): Promise<void> {
-  if (most.known === null)
+  if (most.betterBase === null)
     await fetchFiles(most.at, ['results/*/*', 'results/*/agents/*/[0-9]*'], placeIn(dir, most.at))
 
   const fetchOwn = async ({ at, alone }: Written): Promise<void> => {
@@ -104,7 +105,8 @@ async function fetchInto(dir: string, most: Most, written: readonly Written[]): 
     // What a peer did without the others doesn't fit their results, so it gets names that no report reads.
     const apart = (file: string) => path.join(dir, agentFolder(at.name), `alone_${path.posix.basename(file)}`)
     if (alone === 0) await fetchFiles(at, [reports], placeIn(dir, at))
-    else if (at !== most.at || most.known !== null) await fetchFiles(at, [reports, 'results/*/decisions.jsonl'], apart)
+    else if (at !== most.at || most.betterBase !== null)
+      await fetchFiles(at, [reports, 'results/*/decisions.jsonl'], apart)
   }
   await fetchEach(written, fetchOwn)
   await fetchFromWitnesses(dir, most, written)
@@ -118,7 +120,7 @@ async function fetchFromWitnesses(dir: string, most: Most, written: readonly Wri
   const gone = roster.filter((name) => !present.has(name))
 
   await fetchEach(gone, async (agent) => {
-    const isFetched = most.known === null && witnessesOf(agent, roster, () => true).includes(most.at.name)
+    const isFetched = most.betterBase === null && witnessesOf(agent, roster, () => true).includes(most.at.name)
     if (isFetched) return
 
     const witnesses = witnessesOf(agent, roster, (name) => present.get(name)?.alone === 0)
@@ -139,11 +141,12 @@ interface Written extends Recorded {
   readonly at: PeerFolder
 }
 
+/** The peer that knows most. Its result folder is the base of the fetched one. */
 interface Most extends Written {
-  /** A folder of the same plan on this machine. */
+  /** A folder of the same plan that an earlier command has left on this machine. */
   readonly earlier: string | null
-  /** That folder, if it has more decisions; the peer's files join it. */
-  readonly known: string | null
+  /** That folder, if it has more decisions than the peer. It is then the base instead. */
+  readonly betterBase: string | null
 }
 
 /** What each peer has recorded. The one that knows most comes first. Each decision names all agents, so the hosts only send their number. */
@@ -157,12 +160,13 @@ async function writtenBy(peers: readonly PeerFolder[]): Promise<Written[]> {
   return written.flat().sort((a, b) => b.agreed - a.agreed || b.alone - a.alone)
 }
 
+/** Looks in `out` for an earlier folder of this peer's plan. */
 async function withEarlier(written: Written, out: string): Promise<Most> {
   await using draft = await mkdtempDisposable(path.join(out, '.paceline-'))
   await fetchFiles(written.at, ['results/*/decisions.jsonl'], (name) =>
     path.join(draft.path, ...name.split('/').slice(1)),
   )
   const earlier = await folderOfSamePlan(out, path.join(draft.path, written.folder))
-  const known = earlier !== null && (await readDecisions(earlier)).length > written.agreed ? earlier : null
-  return { ...written, earlier, known }
+  const betterBase = earlier !== null && (await readDecisions(earlier)).length > written.agreed ? earlier : null
+  return { ...written, earlier, betterBase }
 }

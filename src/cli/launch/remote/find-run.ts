@@ -1,6 +1,9 @@
-/** Finds the peers that an earlier command has started on hosts. */
+/** Finds the peers that an earlier command has started on hosts, and joins their mesh. */
 
+import type { Mesh } from '../../../mesh/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
+import { joinAsClient } from '../../session/mesh-options.ts'
+import { FIND_PEER_MS } from '../flow.ts'
 import type { Host } from './host.ts'
 import { HostedPeer } from './hosted-peer.ts'
 import type { Launcher } from './launcher.ts'
@@ -105,4 +108,23 @@ export async function howStarted(peers: readonly HostedPeer[], runId: string): P
   }
   if (hasAnswer) return null
   throw new PacelineError('NOT_FETCHED', `No host has said how run "${runId}" was started. Try again later`)
+}
+
+/** Each host adds a tunnel and a handshake, here and on each other host. */
+const FIND_EACH_MS = 2000
+
+/** The wait ends with the first agent that answers, and that doesn't take longer with more hosts than this. */
+const FIND_HOSTS_MAX = 128
+
+/** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */
+export async function joinOnHosts(
+  hosts: readonly { readonly host: Host }[],
+  { run: runId, port, secret }: { readonly run: string; readonly port: number; readonly secret: string },
+  stop?: AbortSignal,
+): Promise<Mesh> {
+  const { normalizeSecret } = await import('../../../mesh/mod.ts')
+  const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
+  const wait = FIND_PEER_MS + Math.min(hosts.length, FIND_HOSTS_MAX) * FIND_EACH_MS
+  const flags = { runId, secretFile: null, noMdns: true, peer, wait, hosts: hosts.map(({ host }) => host.target) }
+  return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
 }

@@ -154,7 +154,8 @@ export async function outputOf(
   child.stdin?.on('error', () => {})
   for await (const chunk of input) {
     if (child.exitCode !== null || child.stdin?.writable !== true) break
-    if (!child.stdin.write(chunk)) await Promise.race([drained(child), ended])
+    const { stdin } = child
+    if (!stdin.write(chunk)) await Promise.race([new Promise((resolve) => stdin.once('drain', resolve)), ended])
   }
   child.stdin?.end()
   return { code: await ended, stdout: await stdout, stderr }
@@ -192,8 +193,4 @@ export async function* printedBy({ stdout }: Script): AsyncGenerator<Buffer> {
     yield before.subarray(at + OUTPUT_BEGINS.length)
     before = null
   }
-}
-
-async function drained(child: Script): Promise<void> {
-  await new Promise<void>((resolve) => child.stdin?.once('drain', resolve))
 }

@@ -58,7 +58,7 @@ export class HostedPeer implements Watched {
 
   /** Whether its exit code or its host says that the process has ended. A pod that is gone may still run on a node that is cut off. */
   get hasEnded(): boolean {
-    return this.#process?.hasEnded === true || this.#isEndedOnHost
+    return this.#process?.exitCode != null || this.#isEndedOnHost
   }
 
   /** Its host has answered the last look, and still had the folder. */

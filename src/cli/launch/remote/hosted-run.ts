@@ -11,18 +11,15 @@ import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../../shared/exit-codes.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { atMost, untilAborted } from '../../../shared/system/at-most.ts'
-import { joinAsClient } from '../../session/mesh-options.ts'
 import { type Heard, NO_RESULTS, OUT_OF_REACH, quitIfStopped, withAddition } from '../../session/outcome.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
 import type { OnHosts, SessionOptions } from '../../session/session-options.ts'
 import { say } from '../../terminal/say.ts'
-import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
 import { collectResults } from './collect-results.ts'
-import type { Host } from './host.ts'
 import { nameHosts } from './host-list.ts'
 import { HostedPeer } from './hosted-peer.ts'
-import { abortCommand, attachCommand } from './launcher.ts'
+import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
 import { GIVE_UP_MS, Lookout, type WaitEnd } from './lookout.ts'
 import { stateOf } from './peer-folder.ts'
@@ -62,9 +59,10 @@ export class HostedRun {
   readonly #peers: HostedPeer[]
   readonly #inTurn = fewAtOnce(LOOKS_AT_ONCE)
   #lookout: Lookout
+  /** Null until `keepPeers`, and until `tellEnds`. */
   #restarts: Restarts | null = null
   #ended: EndedPeers | null = null
-  /** By the wall clock, which also counts sleep. */
+  /** When an agent was last heard, by the wall clock, which also counts sleep. */
   #heardAt = Date.now()
   readonly #gaveUp = new AbortController()
   /** Fires when the user asks to stop the plan, and shouldn't wait long for hosts that can't be told. */
@@ -118,8 +116,9 @@ export class HostedRun {
     for (const process of started) void this.#tellExit(process)
   }
 
+  /** Waits for the end of a process, and tells the other agents if that end is certain. */
   async #tellExit(process: RemotePeer): Promise<void> {
-    const isCutOff = await process.isCutOff()
+    const isCutOff = (await process.end) === 'cut off'
     const closedAt = performance.now()
     // The connection of a process that was replaced may end late.
     const peer = this.#peers.find(({ at }) => at === process.at)
@@ -140,6 +139,7 @@ export class HostedRun {
     this.#restarts ??= new Restarts(agents, { ...options, launcher, isInTouch }, this.#adopt.bind(this))
   }
 
+  /** Takes a restarted process in place of the agent's former one. */
   #adopt(process: RemotePeer, isOnSameHost: boolean): void {
     const known = this.#peers.find(({ at }) => at.name === process.at.name)
     if (known === undefined) this.#peers.push(new HostedPeer(process.at, this.#options.launcher, process))
@@ -153,7 +153,8 @@ export class HostedRun {
   async conclude(heard: Heard, quit: AbortSignal): Promise<Heard> {
     this.#restarts?.stop()
     try {
-      const known = (await this.#mayKnowMore(heard)) ? await untilAborted(quit, this.#endOnHosts(heard)) : heard
+      const isWorthAsking = await this.#mayHostsKnowMore(heard)
+      const known = isWorthAsking ? await untilAborted(quit, this.#endOnHosts(heard)) : heard
       const end = known === 'late' ? { ...quitIfStopped(quit.reason), plan: heard.plan, results: heard.results } : known
       const exit = this.#stop?.aborted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
       return await this.#withCause(await withLossInPartial({ ...end, exit }))
@@ -162,13 +163,14 @@ export class HostedRun {
     }
   }
 
-  /** The peers were killed while the command listened, so its own folder has the newest of what they did. */
+  /** Tells whether the hosts can't know more than this command, because they have no files, or the peers were killed while it listened. */
   #hasHeardAll(): boolean {
     if (!this.#peers.some((peer) => peer.hasFiles)) return true
     return Date.now() - this.#heardAt < MISSED_AFTER_MS && !this.#peers.some(({ state }) => state === 'decided')
   }
 
-  async #mayKnowMore(heard: Heard): Promise<boolean> {
+  /** Tells whether the hosts may have a later end than the one that was heard. It says so if that means a wait. */
+  async #mayHostsKnowMore(heard: Heard): Promise<boolean> {
     if (heard.is === 'goes_on') return heard.isDetached !== true
     const wasCutOff = heard.status === 'quorum_lost' || heard.unilateral
     // The others may never have heard of the lost data.
@@ -223,6 +225,7 @@ export class HostedRun {
     return [...new Set([...unreached, ...unknown])]
   }
 
+  /** Returns the outcome of a plan that may go on, with the reason why the command has given up, and how to get its results. */
   #goingOn(end: Heard, outcome: WaitEnd): Heard {
     const { runId, launcher, targets, out } = this.#options
     const attach = `"${attachCommand(runId, launcher.flagsFor(targets), out)}" fetches its results`
@@ -247,6 +250,7 @@ export class HostedRun {
     return { ...open, status: 'lost', reason }
   }
 
+  /** Adds why the hosts have ended, such as the time limit of a job, if agents were lost and the launcher knows. */
   async #withCause(end: Heard): Promise<Heard> {
     const isCompleted = end.status === 'completed'
     const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
@@ -254,7 +258,8 @@ export class HostedRun {
     if (hasAll || end.status === 'interrupted') return end
 
     const isEmptied = this.#peers.every(({ state }) => state === 'gone')
-    const why = (await whyEnded(this.#options)) ?? (isEmptied ? FETCHED_ELSEWHERE : null)
+    const why =
+      (await whyEnded(this.#options.launcher, this.#options.targets)) ?? (isEmptied ? FETCHED_ELSEWHERE : null)
     if (why === null) return end
     if (!isCompleted) return withAddition(end, why)
     say(`note: ${why}`)
@@ -293,28 +298,7 @@ export class HostedRun {
  * Asks the launcher why the run's hosts have ended, such as a time limit of Slurm or a deleted pod. Null if the launcher knows no cause, or
  * doesn't answer.
  */
-export async function whyEnded({
-  launcher,
-  targets,
-}: Pick<HostedRunOptions, 'launcher' | 'targets'>): Promise<string | null> {
+export async function whyEnded(launcher: Launcher, targets: readonly string[]): Promise<string | null> {
   const why = await atMost(WHY_ENDED_MS, launcher.whyEnded(targets)).catch(() => null)
   return why === 'late' ? null : why
-}
-
-/** Each host adds a tunnel and a handshake, here and on each other host. */
-const FIND_EACH_MS = 2000
-/** The wait ends with the first agent that answers, and that doesn't take longer with more hosts than this. */
-const FIND_HOSTS_MAX = 128
-
-/** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */
-export async function joinOnHosts(
-  hosts: readonly { readonly host: Host }[],
-  { run: runId, port, secret }: { readonly run: string; readonly port: number; readonly secret: string },
-  stop?: AbortSignal,
-): Promise<Mesh> {
-  const { normalizeSecret } = await import('../../../mesh/mod.ts')
-  const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
-  const wait = FIND_PEER_MS + Math.min(hosts.length, FIND_HOSTS_MAX) * FIND_EACH_MS
-  const flags = { runId, secretFile: null, noMdns: true, peer, wait, hosts: hosts.map(({ host }) => host.target) }
-  return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
 }

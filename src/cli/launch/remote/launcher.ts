@@ -6,6 +6,7 @@ import { inputError } from '../../../shared/errors.ts'
 import { shellWord } from '../../../shared/width.ts'
 import { type Options, OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
+import type { Launch } from '../../session/ending.ts'
 import type { Announced } from '../../terminal/notices.ts'
 import type { PodOptions } from '../kubernetes/pods.ts'
 import { type Host, type Output, outputOf } from './host.ts'
@@ -57,11 +58,9 @@ export interface Launcher {
   flagsFor(targets: readonly string[]): HostFlags
 }
 
-export interface NewRun extends Announced {
+export interface NewRun extends Announced, Pick<Launch, 'inputs' | 'ownFolders'> {
   readonly command: Options<'run'>
   readonly runId: string
-  /** The full paths of the logs on this machine that the agents replay. */
-  readonly inputs: readonly string[]
 }
 
 /** Makes the launcher of one kind from a command line. */

@@ -6,9 +6,11 @@ import { agentFolder } from '../../../results/mod.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
 import { leftFolder } from '../../session/left-files.ts'
+import type { Aftermath } from '../../session/outcome.ts'
 import { removalCommand } from '../../session/own-folders.ts'
 import { wantsDecisionLogs } from '../../session/settle.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
+import type { Host } from './host.ts'
 import { nameHosts } from './host-list.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './peer-folder.ts'
@@ -44,92 +46,110 @@ export interface HostPeer {
  * the user how to fetch or remove whatever stays on a host.
  */
 export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leaving: Leaving): Promise<void> {
-  const { runId, launcher, ownFolders } = run
+  const { runId, launcher } = run
   const peers = all.filter(({ at }) => !run.gone.includes(at.host.target))
   const silent = run.silent.filter((target) => !run.gone.includes(target))
-  const stopped = new Set<string>()
-  const cleared = new Set<string>()
-  const refused = new Set<string>()
-  const warnings = new HostWarnings()
-  // The results don't depend on this.
-  const removeOwn = async (host: PeerFolder['host']): Promise<void> => {
-    // One after the other, because they may be one folder on two mounts.
-    for (const folder of ownFolders) {
-      try {
-        await removeFolder(host, folder)
-      } catch (error) {
-        refused.add(folder)
-        return warnings.add(host.target, error)
-      }
-    }
-    cleared.add(host.target)
-  }
-  // An agent that still works would fail on the missing files, and create new ones. So it gets its chance to stop first.
+  const removal = new OwnFolderRemoval(run.ownFolders)
+
+  // An agent that still works would fail on the missing files, and create new ones. So if any may, all get their chance to stop first.
   const removesLast = (leaving.looseEnds?.unconfirmed.size ?? 0) > 0
-  const toLeave = peers.map((peer): PeerToLeave => {
-    const { at } = peer
-    const { host, folder } = at
-    return {
-      target: host.target,
-      agent: at.name,
-      async stop() {
-        if (!(await peer.stop()))
-          throw new Error(
-            `${host.target} does not answer, or could not stop its agent. Its process ID is in ${folder}/pid there`,
-          )
-        stopped.add(host.target)
-        if (!removesLast) await removeOwn(host)
-        return peer.hasEnded
-      },
-      hasResults: () => hasResults(at),
-      fetch: (dir) => twice(() => fetchOwnFiles(at, dir, leaving)),
-      resultFolders: async (patterns, draft) => {
-        const onHost = patterns.map((pattern) => `results/*/${pattern}`)
-        await twice(() => fetchFiles(at, onHost, placeIn(draft, at)))
-        return [draft]
-      },
-      remove: () => twice(() => removeFolder(host, folder)),
-    }
-  })
-  const left = [...(await leavePeers(toLeave, leaving)).map(({ target }) => target), ...silent]
-  if (removesLast) {
-    const removals = peers.flatMap(({ at: { host } }) => (stopped.has(host.target) ? removeOwn(host) : []))
-    await atMost(REMOVE_MS, Promise.all(removals), leaving.quit)
+  const stopped = new Set<Host>()
+  const onStopped = async (host: Host): Promise<void> => {
+    stopped.add(host)
+    if (!removesLast) await removal.removeOn(host)
   }
-  warnings.tell()
+  const unfetched = await leavePeers(
+    peers.map((peer) => toLeave(peer, leaving, onStopped)),
+    leaving,
+  )
+  if (removesLast)
+    await atMost(REMOVE_MS, Promise.all([...stopped].map((host) => removal.removeOn(host))), leaving.quit)
+  removal.warnings.tell()
+
+  // The hosts whose files haven't arrived are kept, unless they are gone.
+  const left = [...unfetched.map(({ target }) => target), ...silent]
   const gone = left.length === 0 ? [] : await launcher.goneOf(left)
   const kept = left.filter((target) => !gone.includes(target))
-  const targets = peers.map(({ at }) => at.host.target)
   // Slurm would have to kill the job steps of the helpers.
   await Promise.all(peers.map(({ at }) => at.host.idle?.end()))
   await launcher.release(kept)
-  await forgetPeers(
-    runId,
-    peers.filter(({ at }) => !kept.includes(at.host.target)).map(({ at }) => at.folder),
-    [...gone, ...run.gone],
-  )
-  const { aftermath } = leaving
-  const unstopped = kept.filter((target) => !stopped.has(target))
+  const fetched = peers.flatMap(({ at }) => (kept.includes(at.host.target) ? [] : at.folder))
+  await forgetPeers(runId, fetched, [...gone, ...run.gone])
+
   if (kept.length > 0) {
     const attach = attachCommand(runId, launcher.flagsFor(kept), run.out)
+    const unstopped = kept.filter((target) => !stopped.values().some((host) => host.target === target))
     const mayGoOn = unstopped.length > 0 && leaving.end?.status !== 'completed'
-    if (mayGoOn) aftermath.steps.push(introduceAttach(unstopped, runId, leaving), `  ${attach}`)
-    else aftermath.steps.push(`"${attach}" fetches what is still on ${nameHosts(kept)}`)
+    if (mayGoOn) leaving.aftermath.steps.push(introduceAttach(unstopped, runId, leaving), `  ${attach}`)
+    else leaving.aftermath.steps.push(`"${attach}" fetches what is still on ${nameHosts(kept)}`)
+  }
+  if (leaving.started !== 'no')
+    removal.noteIn(leaving.aftermath, [...peers.map(({ at }) => at.host.target), ...silent], gone)
+}
+
+/** Returns a peer on a host in the form that `leavePeers` takes. */
+function toLeave(peer: HostPeer, leaving: Leaving, onStopped: (host: Host) => Promise<void>): PeerToLeave {
+  const { at } = peer
+  const { host, folder } = at
+  const unstopped = `${host.target} does not answer, or could not stop its agent. Its process ID is in ${folder}/pid there`
+  return {
+    target: host.target,
+    agent: at.name,
+    async stop() {
+      if (!(await peer.stop())) throw new Error(unstopped)
+      await onStopped(host)
+      return peer.hasEnded
+    },
+    hasResults: () => hasResults(at),
+    fetch: (dir) => twice(() => fetchOwnFiles(at, dir, leaving)),
+    resultFolders: async (patterns, draft) => {
+      const onHost = patterns.map((pattern) => `results/*/${pattern}`)
+      await twice(() => fetchFiles(at, onHost, placeIn(draft, at)))
+      return [draft]
+    },
+    remove: () => twice(() => removeFolder(host, folder)),
+  }
+}
+
+/** Removes the run's own folders on the storage from each host. The results don't depend on that, so a failure is only a warning. */
+class OwnFolderRemoval {
+  readonly warnings = new HostWarnings()
+  readonly #folders: readonly string[]
+  readonly #clearedHosts = new Set<string>()
+  readonly #refusedFolders = new Set<string>()
+
+  constructor(folders: readonly string[]) {
+    this.#folders = folders
   }
 
-  // A pod that is gone had the same volume as the others, or took its own with it.
-  const isCleared = (target: string) => cleared.has(target) || (gone.includes(target) && cleared.size > 0)
-  const uncleared = [...targets, ...silent].filter((target) => !isCleared(target))
-  const hasOwnFolders = ownFolders.length > 0 && leaving.started !== 'no'
-  aftermath.isRemoved = hasOwnFolders && uncleared.length === 0
-  if (hasOwnFolders && uncleared.length > 0) {
-    const [names, removal] = [nameHosts(uncleared), removalCommand(ownFolders)]
+  async removeOn(host: Host): Promise<void> {
+    // One after the other, because they may be one folder on two mounts.
+    for (const folder of this.#folders) {
+      try {
+        await removeFolder(host, folder)
+      } catch (error) {
+        this.#refusedFolders.add(folder)
+        return this.warnings.add(host.target, error)
+      }
+    }
+    this.#clearedHosts.add(host.target)
+  }
+
+  /** Notes for the last screen whether the folders are gone from all these hosts, and otherwise how to remove them. */
+  noteIn(aftermath: Aftermath, targets: readonly string[], gone: readonly string[]): void {
+    if (this.#folders.length === 0) return
+    const cleared = this.#clearedHosts
+    // A pod that is gone had the same volume as the others, or took its own with it.
+    const uncleared = targets.filter((target) => !cleared.has(target) && !(gone.includes(target) && cleared.size > 0))
+    aftermath.isRemoved = uncleared.length === 0
+    if (aftermath.isRemoved) return
+
     const what =
       cleared.size === 0
-        ? `The storage of ${names} may still have the test data. To remove it, run this there:`
-        : `The other hosts have removed the test data. If ${names} left more, run this there:`
-    aftermath.data.push(what, `  ${removal}`)
-    aftermath.left.push(...[...refused].map(leftFolder))
+        ? `The storage of ${nameHosts(uncleared)} may still have the test data. To remove it, run this there:`
+        : `The other hosts have removed the test data. If ${nameHosts(uncleared)} left more, run this there:`
+    aftermath.data.push(what, `  ${removalCommand(this.#folders)}`)
+    aftermath.left.push(...[...this.#refusedFolders].map(leftFolder))
   }
 }
 

@@ -80,10 +80,8 @@ export interface Listing {
 export async function listOn(host: Host): Promise<Listing> {
   const listing = await listFolders(host)
   // Slurm can't say whether a run that was started over SSH has ended.
-  return {
-    ...listing,
-    peers: listing.peers.filter(({ isElsewhere, started }) => !isElsewhere || started?.command.slurm),
-  }
+  const peers = listing.peers.filter(({ isElsewhere, started }) => !isElsewhere || started?.command.slurm)
+  return { ...listing, peers }
 }
 
 /** Does the same, with all folders that the host can see. It also counts as silent if it can't read a folder of the run `wanted`. */
@@ -97,14 +95,8 @@ export async function listFolders(host: Host, wanted?: string): Promise<Listing>
     const [, life, folder = '', runId = '', startedAt = '', name = '', text = ''] = PEER.exec(line) ?? []
     if (!plainName.pattern.test(runId)) return []
     const started = readStarted(text, runId)
-    return {
-      at: { host, name, folder },
-      runId,
-      startedAt,
-      isAlive: life === 'alive',
-      isElsewhere: life === 'elsewhere',
-      started,
-    }
+    const at = { host, name, folder }
+    return { at, runId, startedAt, isAlive: life === 'alive', isElsewhere: life === 'elsewhere', started }
   })
   const foreign = all('foreign').flatMap((line) => {
     const [, user = '', runId = ''] = FOREIGN.exec(line) ?? []

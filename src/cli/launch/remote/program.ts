@@ -89,12 +89,8 @@ async function builtFor(platform: string): Promise<string> {
     return path.join(stdout.trimEnd().split('\n').at(-1) ?? '', `paceline-${platform}`)
   } catch (error) {
     // The first line only repeats the command.
-    const why = describeFailure(error)
-      .message.replace(/^Command failed.*\n/, '')
-      .trim()
-      .split('\n')
-      .slice(0, 2)
-      .join(' ')
+    const message = describeFailure(error).message.replace(/^Command failed.*\n/, '')
+    const why = message.trim().split('\n').slice(0, 2).join(' ')
     const advice = root.split(path.sep).includes('node_modules')
       ? `Without the npm registry, the package needs a Node from nodejs.org on ${platform}. Or use the executable of a release`
       : `Run "npm run build:executable -- ${platform}" in ${root}; the first build may need the npm registry`
@@ -181,14 +177,12 @@ export async function installProgram(
   throw new HostError('NOT_INSTALLED', host.target, text)
 }
 
-/** Once for all hosts. */
+/** Reads the program, and compresses it if asked. It does that once for all hosts. */
 function contentOf(file: string, isCompressed: boolean): Promise<Buffer> {
-  const key = `${isCompressed} ${file}`
-  const bytes =
-    packed.get(key) ??
-    readFile(file).then((plain) => (isCompressed ? compress(plain, { level: 1, chunkSize: COMPRESSED_BYTES }) : plain))
-  packed.set(key, bytes)
-  return bytes
+  return packed.getOrInsertComputed(`${isCompressed} ${file}`, async () => {
+    const plain = await readFile(file)
+    return isCompressed ? await compress(plain, { level: 1, chunkSize: COMPRESSED_BYTES }) : plain
+  })
 }
 
 const PIECE_BYTES = 256 * 1024

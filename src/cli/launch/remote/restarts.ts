@@ -38,7 +38,7 @@ export interface HostedAgent extends PlannedHost {
 }
 
 /** The last peer of an agent. */
-interface Watched {
+interface LastPeer {
   readonly peer: RemotePeer | null
   /** It has been in the mesh. */
   wasSeen: boolean
@@ -63,11 +63,13 @@ export class Restarts {
   readonly #needs: Needs
   /** By agent. The peers that started last come first, because the addresses of the others may be outdated. */
   #addresses: ReadonlyMap<string, readonly string[]>
+  /** Hosts that went with their files, and have had no peer since. */
   readonly #emptied = new Set<string>()
+  /** The connections that were made here. */
   readonly #opened = new Set<Host>()
   /** Peer IDs that the other agents have lost. They notice a silent host much sooner than this command's connections do. */
   #lost: ReadonlySet<string> = new Set()
-  /** By agent. */
+  /** The connected peers by agent, and when they were listed. */
   #connected: ReadonlyMap<string, readonly PeerInfo[]> = new Map()
   #listedAt = Number.NEGATIVE_INFINITY
   #isStopped = false
@@ -95,7 +97,6 @@ export class Restarts {
     this.#isStopped = true
   }
 
-  /** Hosts that went with their files, and have had no peer since. */
   emptied(): string[] {
     return [...this.#emptied]
   }
@@ -106,23 +107,25 @@ export class Restarts {
     await Promise.all([...this.#opened].map((host) => host.close()))
   }
 
+  /** Starts a new peer for one agent each time that it is lost, until `stop`. */
   async #keep(agent: HostedAgent): Promise<void> {
     let { host } = agent
-    for (let watched: Watched = { peer: agent.peer, wasSeen: true, failedMs: 0 }; ;) {
-      const ready = await this.#awaitReturn(agent, watched)
+    for (let last: LastPeer = { peer: agent.peer, wasSeen: true, failedMs: 0 }; ;) {
+      const ready = await this.#awaitReturn(agent, last)
       if (ready === null || this.#isStopped) return
-      watched.peer?.hangUp()
+      last.peer?.hangUp()
       // The first host stays open, because the client's connections go through its tunnel.
       if (host === agent.host) host?.hangUp()
       else if (host !== null) void this.#close(host)
       host = ready.host
-      const failedMs = watched.wasSeen ? 0 : Math.min(FAILED_PAUSE_MAX_MS, 2 * watched.failedMs + PAUSE_MS)
+      const failedMs = last.wasSeen ? 0 : Math.min(FAILED_PAUSE_MAX_MS, 2 * last.failedMs + PAUSE_MS)
       // A new pod has nothing yet. If this fails, the peer says that it lacks its log.
       await this.#options.settings.logs?.copyTo(host, agent.folder).catch(() => {})
-      watched = { peer: this.#start(ready, agent.folder), wasSeen: false, failedMs }
+      last = { peer: this.#start(ready, agent.folder), wasSeen: false, failedMs }
     }
   }
 
+  /** Starts a peer that joins a few of the other agents, those in the mesh first. */
   #start(ready: ReadyHost, folder: string): RemotePeer {
     const { target, name, facts } = ready
     const { settings } = this.#options
@@ -136,6 +139,7 @@ export class Restarts {
     return peer
   }
 
+  /** Tells whether this command is connected to a peer of the agent that the others haven't lost. */
   #isThere(agent: string): boolean {
     // Each agent's loop asks, and a list of all peers for each would grow with their square.
     if (performance.now() - this.#listedAt >= LIST_AGE_EACH_MS * this.#addresses.size) {
@@ -150,9 +154,9 @@ export class Restarts {
    * Resolves when the peer has ended and its host can run another one, or to null after `stop`. After a power cut a connection may hang
    * silently, so the host is also examined if only the mesh misses its peer.
    */
-  async #awaitReturn(agent: HostedAgent, watched: Watched): Promise<ReadyHost | null> {
-    void watched.peer?.isCutOff().then(async () => {
-      if (!watched.wasSeen && !this.#isStopped) tell(`warning: ${(await watched.peer?.failure())?.message}`)
+  async #awaitReturn(agent: HostedAgent, last: LastPeer): Promise<ReadyHost | null> {
+    void last.peer?.end.then(async () => {
+      if (!last.wasSeen && !this.#isStopped) tell(`warning: ${(await last.peer?.startError())?.message}`)
     })
     const told = new Set<string>()
     const tell = (text: string): void => {
@@ -164,13 +168,13 @@ export class Restarts {
       if (this.#isStopped) return null
       if (!this.#options.isInTouch()) continue
 
-      const hasEnded = watched.peer?.hasEnded === true
+      const hasEnded = last.peer?.exitCode != null
       if (this.#isThere(agent.name) && !hasEnded) {
-        watched.wasSeen = true
+        last.wasSeen = true
         seenAt = performance.now()
         told.clear()
-      } else if (performance.now() - seenAt >= this.#leastAwayMs(watched, hasEnded)) {
-        const ready = await this.#look(agent, tell).catch((error: unknown) => {
+      } else if (performance.now() - seenAt >= this.#leastAwayMs(last, hasEnded)) {
+        const ready = await this.#readyHostOf(agent, tell).catch((error: unknown) => {
           tell(`waiting for ${agent.target}: ${problemIn(error)}`)
           return null
         })
@@ -179,15 +183,19 @@ export class Restarts {
     }
   }
 
-  #leastAwayMs({ wasSeen, failedMs }: Watched, hasEnded: boolean): number {
+  /** Returns how long the peer must have been missing before its host is examined. */
+  #leastAwayMs({ wasSeen, failedMs }: LastPeer, hasEnded: boolean): number {
     const pauseMs = this.#options.pauseMs ?? 0
     if (wasSeen) return pauseMs
     // `--kill` may end a peer again before this command has seen it.
     return Math.max(pauseMs, failedMs, hasEnded ? 0 : STARTING_MS)
   }
 
-  /** Null while the old peer runs. Throws why no peer can start yet. A connection of its own leaves a peer alone that is only cut off. */
-  async #look(agent: HostedAgent, tell: (text: string) => void): Promise<ReadyHost | null> {
+  /**
+   * Returns the agent's host if it is ready for a new peer. Null while the old peer runs, or the host is being replaced. Throws why no peer
+   * can start yet. It makes a new connection, so that it doesn't disturb a peer that is only cut off.
+   */
+  async #readyHostOf(agent: HostedAgent, tell: (text: string) => void): Promise<ReadyHost | null> {
     const { launcher } = this.#options
     const { target } = agent
     if ((await launcher.goneOf([target])).length > 0) {

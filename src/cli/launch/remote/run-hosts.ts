@@ -6,7 +6,7 @@ import { plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { checkAgentsFit } from '../../session/agent-flags.ts'
-import { readEnvironment } from '../../session/env-file.ts'
+import { variablesForHosts } from '../../session/env-file.ts'
 import { checkFaults } from '../../session/fault-flags.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import type { Aftermath, Outcome } from '../../session/outcome.ts'
@@ -19,19 +19,28 @@ import { withAbsent } from './absent-hosts.ts'
 import { BroughtLogs } from './bring-logs.ts'
 import { checkHosts, type ReadyHost } from './check-hosts.ts'
 import { DeathWatch } from './death-watch.ts'
+import { joinOnHosts } from './find-run.ts'
 import { JOINED_HOSTS, nameHosts, planHosts } from './host-list.ts'
 import { HostProgress } from './host-progress.ts'
 import { HostedPeer } from './hosted-peer.ts'
-import { HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
+import { HostedRun, whyEnded } from './hosted-run.ts'
 import { installOnAll } from './install.ts'
 import { abortCommand, attachCommand, type Launcher, type NewRun } from './launcher.ts'
 import { checkThisMachine } from './limits.ts'
 import { peerFolder, removeFolder, stateOf } from './peer-folder.ts'
-import { type RemotePeer, shellVariables } from './remote-peer.ts'
+import type { RemotePeer } from './remote-peer.ts'
+import type { HostedAgent } from './restarts.ts'
 import { type AtStart, saveRun } from './run-state.ts'
-import { needsOf, startPeer } from './start-peer.ts'
+import { needsOf, type PeerSettings, startPeer } from './start-peer.ts'
 import { startedText } from './started.ts'
 import { tryNetwork } from './try-network.ts'
+
+/** The peers, once they are started. */
+interface Running {
+  readonly run: HostedRun
+  readonly settings: PeerSettings
+  readonly deathWatch: DeathWatch
+}
 
 /**
  * Runs the peers of a new run on a launcher's hosts: it checks the hosts, installs the program, starts a peer on each, and leaves them at
@@ -39,33 +48,17 @@ import { tryNetwork } from './try-network.ts'
  */
 export class HostPeers implements PeerSet {
   readonly isHere = false
-  readonly #runId: string
-  readonly #command: Options<'run'>
-  #plan: Plan
-  readonly #announced: Pick<NewRun, 'announcement' | 'line'>
+  readonly #new: NewRun
   readonly #launcher: Launcher
-  readonly #ownFolders: readonly string[]
-  readonly #inputs: readonly string[]
   readonly #startedAt = new Date()
+  /** The hosts that the run is to use, and those that have passed their checks. Both are empty until `start` knows them. */
   #targets: readonly string[] = []
   #hosts: readonly ReadyHost[] = []
   /** Null until the peers are started. */
-  #run: HostedRun | null = null
-  #deathWatch: DeathWatch | null = null
-  #secret = ''
-
-  constructor(
-    { command, runId, plan, inputs, announcement, line }: NewRun,
-    launcher: Launcher,
-    ownFolders: readonly string[],
-  ) {
-    this.#runId = runId
-    this.#command = command
-    this.#announced = { announcement, line }
-    this.#plan = plan
+  #running: Running | null = null
+  constructor(run: NewRun, launcher: Launcher) {
+    this.#new = run
     this.#launcher = launcher
-    this.#ownFolders = ownFolders
-    this.#inputs = inputs
   }
 
   /**
@@ -73,163 +66,166 @@ export class HostPeers implements PeerSet {
    * then. With `--ssh`, the plan names the hosts.
    */
   flags(): Partial<Options<'run'>> {
-    return this.#command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
+    return this.#new.command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
   }
 
   #folderOf({ facts, name }: ReadyHost): string {
-    return peerFolder(facts.home, this.#runId, this.#startedAt, name)
-  }
-
-  /** Throws if a host hasn't got them, or after a stop. No peer will run then, so this removes their folders. */
-  async #bringLogs(signal: AbortSignal): Promise<BroughtLogs> {
-    const logs = await BroughtLogs.read(this.#inputs)
-    const copies = await Promise.allSettled(this.#hosts.map((ready) => logs.copyTo(ready.host, this.#folderOf(ready))))
-    const failed = copies.find((copy) => copy.status === 'rejected')
-    if (failed === undefined && !signal.aborted) return logs
-
-    const used = this.#inputs.length === 0 ? [] : this.#hosts
-    await Promise.allSettled(used.map((ready) => removeFolder(ready.host, this.#folderOf(ready))))
-    throw failed?.reason ?? signal.reason
+    return peerFolder(facts.home, this.#new.runId, this.#startedAt, name)
   }
 
   async start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers> {
+    const { runId, command, ownFolders } = this.#new
+    const { port, envFile, backAfter } = command
     const progress = new HostProgress()
     addAbortListener(stop.orderly, () => progress.close())
-    const { port, secretFile, envFile, detach, backAfter } = this.#command
-    const environment = envFile === null ? {} : shellVariables(await readEnvironment(envFile))
-    const { wanted } = this.#plan
-    const targets = await this.#launcher.acquire()
-    stop.orderly.throwIfAborted()
-    const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
-    this.#targets = planned.map(({ target }) => target)
-    const names = planned.map(({ name }) => name)
-    this.#plan = withAgents(this.#plan, names)
-    checkAgentsFit(this.#plan, planned.length)
-    const onKills = checkFaults(this.#command, this.#plan, names)
-    tellNotices({ plan: this.#plan, ...this.#announced }, planned.length)
-    if (onKills !== null) say(`note: ${onKills}`)
-    checkThisMachine(planned.length, this.#launcher.site.kind)
-    say(`Checking ${plural(planned.length, 'host')}: ${nameHosts(this.#targets)}`)
-    const { cleanupRun, nodes } = this.#command
-    const needs = needsOf(this.#plan, this.#command, names)
-    this.#hosts = await checkHosts(planned, this.#launcher, needs, cleanupRun, progress)
-    if (cleanupRun !== null) this.#plan = withAbsent(this.#plan, planned, this.#hosts, nodes)
-    this.#hosts = await installOnAll(this.#hosts, progress)
-    const { generateSecret } = await import('../../../mesh/mod.ts')
-    this.#secret =
-      secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)
-    if (!this.#secret.endsWith('\n')) this.#secret += '\n'
-    const logs = await this.#bringLogs(stop.orderly)
-    const settings = {
-      ...{ runId: this.#runId, command: this.#command, plan: this.#plan, secret: this.#secret, logs },
-      environment,
-      ownFolders: this.#ownFolders,
-      started: startedText({ command: { ...this.#command, ...this.flags() }, ownFolders: this.#ownFolders }),
-    }
-    const joined = this.#hosts.slice(0, JOINED_HOSTS)
-    const agents = this.#hosts.map((ready) => {
-      const others = joined.filter((other) => other !== ready).map(({ facts }) => facts.addresses)
-      const folder = this.#folderOf(ready)
-      return { ...ready, folder, atStart: atStartOf(ready), peer: startPeer(ready, settings, { folder, others }) }
-    })
-    for (const { peer } of agents) void failIfEndedEarly(peer, () => this.#run?.isWatched === true).catch(onFailure)
 
-    const peers = agents.map(({ peer }) => new HostedPeer(peer.at, this.#launcher, peer))
-    const run = new HostedRun(peers, {
-      runId: this.#runId,
-      launcher: this.#launcher,
-      targets: this.#hosts.map(({ target }) => target),
-      out: this.#command.out,
-      ownFolders: this.#ownFolders,
-      silent: [],
-    })
-    this.#run = run
-    this.#deathWatch = new DeathWatch(peers.map(({ at }) => at))
+    const environment = await variablesForHosts(envFile)
+    const plan = await this.#prepareHosts(stop.orderly, progress)
+    const secret = await secretText(command.secretFile)
+    const logs = await this.#bringLogs(stop.orderly)
+    const started = startedText({ command: { ...command, ...this.flags() }, ownFolders })
+    const settings = { runId, command, plan, secret, logs, environment, ownFolders, started }
+
+    const agents = this.#hosts.map((ready) => this.#startAgent(ready, settings))
+    const processes = agents.map(({ peer }) => peer)
+    const launcher = this.#launcher
+    const peers = processes.map((one) => new HostedPeer(one.at, launcher, one))
+    const targets = this.#hosts.map(({ target }) => target)
+    const run = new HostedRun(peers, { runId, launcher, targets, out: command.out, ownFolders, silent: [] })
+    const running = { run, settings, deathWatch: new DeathWatch(processes.map(({ at }) => at)) }
+    this.#running = running
+    for (const peer of processes) void failIfEndedEarly(peer, () => run.isWatched).catch(onFailure)
+
     // Without the saved run, --attach needs the flags that name the hosts. A cleanup has the ID of another run.
-    if (this.#command.cleanupRun === null) await this.#save(run).catch(() => {})
+    if (command.cleanupRun === null) await this.#save(running).catch(() => {})
 
     return {
       names: this.#hosts.map(({ name }) => name),
-      plan: this.#plan,
+      plan,
       session: run.session,
       join: async (signal) => {
-        const mesh = await joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, signal)
+        const mesh = await joinOnHosts(this.#hosts, { run: runId, port, secret }, signal)
         await tryNetwork(mesh, this.#hosts, port, signal, progress)
         return mesh
       },
       onStarted: (mesh) => {
-        if (detach) return
+        if (command.detach) return
         run.watch(stop.orderly)
-        run.tellEnds(
-          mesh,
-          agents.flatMap(({ peer }) => peer ?? []),
-        )
-        if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(agents, { settings, mesh, pauseMs: backAfter })
+        run.tellEnds(mesh, processes)
+        if (hasRejoin(plan) || backAfter !== null) run.keepPeers(agents, { settings, mesh, pauseMs: backAfter })
       },
-      conclude: async (end) => {
-        if (end.status === 'accepted') return await this.#save(run).then(() => end)
-        return await run.conclude(end, stop.atOnce)
-      },
+      conclude: async (end) =>
+        end.status === 'accepted' ? await this.#save(running).then(() => end) : await run.conclude(end, stop.atOnce),
     }
   }
 
-  async #save({ peers }: HostedRun): Promise<void> {
-    const secret = this.#secret
-    const hosts = peers.map(({ target, at }) => ({ target, name: at.name, folder: at.folder }))
-    const atStart = hasRejoin(this.#plan)
+  /** Gets the hosts, checks them, and installs the program there. Returns the plan with the names of their agents. */
+  async #prepareHosts(stop: AbortSignal, progress: HostProgress): Promise<Plan> {
+    const { command } = this.#new
+    const { wanted } = this.#new.plan
+    const targets = await this.#launcher.acquire()
+    stop.throwIfAborted()
+
+    const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
+    this.#targets = planned.map(({ target }) => target)
+    const names = planned.map(({ name }) => name)
+    const plan = withAgents(this.#new.plan, names)
+    checkAgentsFit(plan, planned.length)
+    const onKills = checkFaults(command, plan, names)
+    tellNotices({ ...this.#new, plan }, planned.length)
+    if (onKills !== null) say(`note: ${onKills}`)
+    checkThisMachine(planned.length, this.#launcher.site.kind)
+
+    say(`Checking ${plural(planned.length, 'host')}: ${nameHosts(this.#targets)}`)
+    this.#hosts = await checkHosts(planned, this.#launcher, needsOf(plan, command, names), command.cleanupRun, progress)
+    const forHosts = command.cleanupRun === null ? plan : withAbsent(plan, planned, this.#hosts, command.nodes)
+    this.#hosts = await installOnAll(this.#hosts, progress)
+    return forHosts
+  }
+
+  /** Copies the logs of a replay to all hosts. If that fails or is stopped, no peer will run, so it removes their folders and throws. */
+  async #bringLogs(signal: AbortSignal): Promise<BroughtLogs> {
+    const logs = await BroughtLogs.read(this.#new.inputs)
+    const copies = await Promise.allSettled(this.#hosts.map((ready) => logs.copyTo(ready.host, this.#folderOf(ready))))
+    const failed = copies.find((copy) => copy.status === 'rejected')
+    if (failed === undefined && !signal.aborted) return logs
+
+    const used = this.#new.inputs.length === 0 ? [] : this.#hosts
+    await Promise.allSettled(used.map((ready) => removeFolder(ready.host, this.#folderOf(ready))))
+    throw failed?.reason ?? signal.reason
+  }
+
+  /** Starts the peer of one host. It joins the first hosts of the list. */
+  #startAgent(ready: ReadyHost, settings: PeerSettings): HostedAgent & { readonly peer: RemotePeer } {
+    const joined = this.#hosts.slice(0, JOINED_HOSTS).filter((other) => other !== ready)
+    const folder = this.#folderOf(ready)
+    const peer = startPeer(ready, settings, { folder, others: joined.map(({ facts }) => facts.addresses) })
+    return { ...ready, folder, atStart: atStartOf(ready), peer }
+  }
+
+  /** Saves on this machine what `--attach` and `abort` need to find the run. */
+  async #save({ run, settings: { runId, command, plan, secret } }: Running): Promise<void> {
+    const hosts = run.peers.map(({ target, at }) => ({ target, name: at.name, folder: at.folder }))
+    const atStart = hasRejoin(plan)
       ? Object.fromEntries(this.#hosts.map((one) => [one.name, atStartOf(one)]))
       : undefined
-    await saveRun({ run: this.#runId, secret, port: this.#command.port, site: this.#launcher.site, hosts, atStart })
+    await saveRun({ run: runId, secret, port: command.port, site: this.#launcher.site, hosts, atStart })
   }
 
   async leave(leaving: Leaving): Promise<void> {
     const { end } = leaving
     await using held = new AsyncDisposableStack()
-    const run = held.use(this.#run)
+    const running = this.#running
+    held.use(running?.run)
     held.defer(async () => void (await Promise.all(this.#hosts.map(({ host }) => host.close()))))
 
     const hasFailed = end === null && this.#targets.length > 0
-    const why = hasFailed ? await whyEnded({ launcher: this.#launcher, targets: this.#targets }) : null
+    const why = hasFailed ? await whyEnded(this.#launcher, this.#targets) : null
     if (why !== null) say(`note: ${why}`)
 
-    if (run === null) await this.#launcher.release([])
-    else if (end?.is === 'goes_on') await this.#letGo(run, end, leaving.aftermath)
-    else await this.#stop(run, leaving)
+    if (running === null) return await this.#launcher.release([])
+    if (end?.is === 'goes_on') return await this.#letGo(running, end, leaving.aftermath)
+
+    await running.run.leave(leaving)
+    // After a second Ctrl-C, the command doesn't wait until the peers have heard it. So the watcher tells them too.
+    const isHurried = leaving.started === 'yes' && end?.status === 'interrupted'
+    if (!isHurried) running.deathWatch.dismiss()
   }
 
-  /** The plan goes on without this command. */
-  async #letGo(run: HostedRun, { status }: Outcome, { data }: Aftermath): Promise<void> {
-    this.#deathWatch?.dismiss()
+  /** Leaves the peers alone, because the plan goes on without this command. */
+  async #letGo(running: Running, { status }: Outcome, { data }: Aftermath): Promise<void> {
+    const { runId, command, ownFolders } = this.#new
+    running.deathWatch.dismiss()
     if (status === 'accepted') {
-      const attach = attachCommand(this.#runId, {}, this.#command.out)
+      const attach = attachCommand(runId, {}, command.out)
       say(`The run continues without this machine. "${attach}" shows it and fetches the results.`)
-      if (hasRejoin(this.#plan)) say('note: the peer of a host that is back starts again only while that command runs')
+      if (hasRejoin(running.settings.plan))
+        say('note: the peer of a host that is back starts again only while that command runs')
       return
     }
 
-    await this.#save(run).catch((error: unknown) => {
-      const advice = `"${abortCommand(this.#runId, this.#launcher.flagsFor(this.#targets))}" stops it`
+    await this.#save(running).catch((error: unknown) => {
+      const advice = `"${abortCommand(runId, this.#launcher.flagsFor(this.#targets))}" stops it`
       say(`warning: this machine can't remember the run: ${describeFailure(error).message}. ${advice}`)
     })
-    if (this.#ownFolders.length > 0) data.push(`That command also removes ${this.#ownFolders.join(' and ')}`)
-  }
-
-  async #stop(run: HostedRun, leaving: Leaving): Promise<void> {
-    await run.leave(leaving)
-
-    // After a second Ctrl-C, the command doesn't wait until the peers have heard it. So the watcher tells them too.
-    const isHurried = leaving.started === 'yes' && leaving.end?.status === 'interrupted'
-    if (!isHurried) this.#deathWatch?.dismiss()
+    if (ownFolders.length > 0) data.push(`That command also removes ${ownFolders.join(' and ')}`)
   }
 }
 
 /** Rejects when the peer or its connection ends, unless it has got its plan: the command may hear of the acceptance later. */
 async function failIfEndedEarly(peer: RemotePeer, isAccepted: () => boolean): Promise<void> {
-  await peer.isCutOff()
+  await peer.end
   const hasPlan = isAccepted() || ['working', 'decided'].includes(await stateOf(peer.at))
-  if (!hasPlan) throw await peer.failure()
+  if (!hasPlan) throw await peer.startError()
 }
 
 function atStartOf({ facts: { addresses, isBetweenBoots }, mounts }: ReadyHost): AtStart {
   return { addresses, mounts, isBetweenBoots }
+}
+
+/** Returns the text of the user's key file, or of a new key. It ends with a line break. */
+async function secretText(file: string | null): Promise<string> {
+  const { generateSecret } = await import('../../../mesh/mod.ts')
+  const text = file === null ? generateSecret() : new TextDecoder().decode(await readSecret(file))
+  return text.endsWith('\n') ? text : `${text}\n`
 }

@@ -2,10 +2,10 @@
 
 import { kinds } from '../../../plan/kinds/mod.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
-import { type FaultKind, faultFlagsIn } from '../../../shared/deeds.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
+import { type AgentSettings, agentFlags } from '../../session/agent-flags.ts'
 import type { BroughtLogs } from './bring-logs.ts'
 import type { Needs, ReadyHost } from './check-hosts.ts'
 import { multiaddrOf } from './host.ts'
@@ -15,10 +15,7 @@ import { type PeerInput, RemotePeer } from './remote-peer.ts'
 /** What all peers of a run get. */
 export interface PeerSettings extends PeerInput {
   readonly runId: string
-  readonly command: Pick<
-    Options<'run'>,
-    'port' | FaultKind | 'allow' | 'endpoint' | 'insecure' | 'proxy' | 'vmIdentity'
-  >
+  readonly command: AgentSettings & Pick<Options<'run'>, 'port'>
   readonly plan: Plan
   /** A command that has attached has none: the hosts have got them at the start. */
   readonly logs?: BroughtLogs
@@ -34,24 +31,16 @@ interface OnePeer {
 export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, others }: OnePeer): RemotePeer {
   const { host, name, facts } = ready
   const { runId, plan } = settings
-  const { port, allow, endpoint, insecure, proxy, vmIdentity } = settings.command
+  const { port } = settings.command
   const named = others.flatMap((ips) => ips.slice(0, 1))
   const options = nodeArguments({
     runId,
     name,
     out: 'results',
-    results: 'reports',
     listen: ['0.0.0.0', ...(facts.addresses[0]?.includes(':') ? ['::'] : [])].map((ip) => multiaddrOf(ip, port)),
     // The mesh prefers these. A peer learns the remaining addresses from the other peers, or in the trial of the network.
     join: named.map((ip) => multiaddrOf(ip, port)),
-    allow,
-    allowPlan: plan.hash,
-    ...faultFlagsIn(settings.command),
-    once: true,
-    endpoint,
-    insecure,
-    proxy,
-    vmIdentity,
+    ...agentFlags(settings.command, plan),
   })
   return new RemotePeer({ host, name, folder }, [...agentWords(ready), ...options], settings)
 }

@@ -4,7 +4,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { HostError } from '../../../shared/system/host-error.ts'
 import { limitsIn, type ProcessLimits } from '../../../shared/system/process-limits.ts'
 import { sshCommand } from '../ssh/route.ts'
-import { type Host, type Output, outputOf, printedBy, whyFailed } from './host.ts'
+import { type Host, type Input, type Output, outputOf, printedBy, whyFailed } from './host.ts'
 
 export interface HostFacts {
   /** "linux-x64", or the system's own names. */
@@ -76,12 +76,7 @@ export type Answers = (name: string) => string[]
  * Runs a script that prints `name value` lines on a host, and returns a function that looks up the values by name. Throws a PacelineError
  * `HOST_UNUSABLE` if the script fails, hangs or prints nothing.
  */
-export async function askHost(
-  host: Host,
-  script: string,
-  args: readonly string[],
-  input: readonly Buffer[] = [],
-): Promise<Answers> {
+export async function askHost(host: Host, script: string, args: readonly string[], input?: Input): Promise<Answers> {
   const output = await runCheck(host, script, args, input)
   if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
 
@@ -91,12 +86,7 @@ export async function askHost(
 }
 
 /** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. */
-async function runCheck(
-  host: Host,
-  script: string,
-  args: readonly string[],
-  input: readonly Buffer[] = [],
-): Promise<Output> {
+async function runCheck(host: Host, script: string, args: readonly string[], input?: Input): Promise<Output> {
   const child = host.start(script, args)
   const output = await atMost(host.checkMs, outputOf(child, input, printedBy(child)))
   if (output !== 'late') return output

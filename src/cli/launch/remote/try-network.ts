@@ -11,6 +11,7 @@ import { barrierLimits } from '../../../barrier/mod.ts'
 import { shortAddress } from '../../../mesh/host-port.ts'
 import type { Mesh, PathTrial, PeerInfo } from '../../../mesh/mod.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
+import { Scope } from '../../../shared/system/scope.ts'
 import { say } from '../../terminal/say.ts'
 import { hostsNotReady } from './check-hosts.ts'
 import { JOINED_HOSTS, nameHosts, type PlannedHost } from './host-list.ts'
@@ -72,6 +73,7 @@ export async function tryNetwork(
   say(`note: not all paths between ${targets} could be tried, because agents didn't answer in time`)
 }
 
+/** Waits until the agents of all hosts are found, or no further one appears. Returns those that were found. */
 async function waitForAgents(mesh: Mesh, hosts: readonly PlannedHost[], signal: AbortSignal): Promise<PeerInfo[]> {
   const names = new Set(hosts.map(({ name }) => name))
   let mostFound = 0
@@ -96,6 +98,7 @@ async function waitForAgents(mesh: Mesh, hosts: readonly PlannedHost[], signal: 
   }
 }
 
+/** Has each agent try its paths, and returns what each host has found. */
 async function tryPaths(
   mesh: Mesh,
   hosts: readonly PlannedHost[],
@@ -134,7 +137,7 @@ async function tryPaths(
   return found
 }
 
-/** Empty if the agent doesn't answer. */
+/** Asks an agent to try its paths to the `named` agents. Empty if it doesn't answer. */
 async function askAgent(
   mesh: Mesh,
   agent: PeerInfo,
@@ -144,11 +147,9 @@ async function askAgent(
   if (stop.aborted) return []
   const peers = named.filter((one) => one !== agent).map(({ peerId, addrs }) => ({ peer: peerId, addrs: [...addrs] }))
   const read = (answer: NodeDocument) => (answer.type === 'paths' ? answer.trials : null)
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(), ANSWER_MS)
+  using late = new Scope().limit(ANSWER_MS)
   const signal = AbortSignal.any([stop, late.signal])
   const trials = await askPeer(mesh, agent, { type: 'try_paths', peers }, signal, read).catch(() => null)
-  clearTimeout(timer)
   return trials ?? []
 }
 
@@ -157,7 +158,7 @@ interface Pair<Host extends HostTrials = HostTrials> {
   readonly to: Host
 }
 
-/** Those that were tried in this direction. */
+/** Returns each pair of hosts in each direction that was tried. */
 function pairsOf<Host extends HostTrials>(hosts: readonly Host[]): Pair<Host>[] {
   const byPeer = new Map(hosts.map((host) => [host.peer, host]))
   return hosts.flatMap((from) =>

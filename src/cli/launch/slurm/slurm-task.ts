@@ -12,6 +12,7 @@ import { checkOut } from '../../session/mounts.ts'
 import { takeStop } from '../../session/stop.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
+import type { Caller } from '../flow.ts'
 import type { SlurmTask } from '../local/local-peers.ts'
 import { runOnLocalPeers } from '../local/run-local.ts'
 import { multiaddrOf } from '../remote/host.ts'
@@ -19,7 +20,7 @@ import { JOINED_HOSTS, planHosts, readHostList } from '../remote/host-list.ts'
 import { inCache, writePrivate } from '../remote/run-state.ts'
 import { askAboutJob, askWhyEnded } from './ask.ts'
 import { type Job, timeNotice } from './job.ts'
-import { shareRemoval, type Tasks } from './other-nodes.ts'
+import { type Removal, shareRemoval, type Tasks } from './other-nodes.ts'
 import { runOtherTask, type TaskRun } from './other-task.ts'
 import { endIfOrphaned, forbidRequeue } from './slurm.ts'
 import { useCpusOfJob } from './task-cpus.ts'
@@ -28,11 +29,7 @@ import { useCpusOfJob } from './task-cpus.ts'
  * Does the part of one srun task in `srun paceline run`: starts this node's peer, and returns the task's exit code. No launcher reaches the
  * other nodes, so each task removes `ownFolders` on its own node.
  */
-export async function runAsTask(
-  given: Options<'run'>,
-  launched: Launch,
-  ownFolders: readonly string[],
-): Promise<number> {
+export async function runAsTask(given: Options<'run'>, launched: Launch): Promise<number> {
   const { SLURM_JOB_ID = '', SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
   // One agent on each node, however many tasks it has.
   if (Number(SLURM_LOCALID) !== 0) return 0
@@ -53,7 +50,7 @@ export async function runAsTask(
   // One step may run several plans, and a slow task must not remove the key of the next one.
   await using key = new SharedKey(`${step}${given.runId === null ? '' : `-${given.runId}`}`)
   const command = { ...given, runId: given.runId ?? step, secretFile: given.secretFile ?? key.file }
-  const tasks = { own: own.name, agents, ownFolders, port: command.port }
+  const tasks = { own: own.name, agents, ownFolders: launched.ownFolders, port: command.port }
   const run = { ...launched, command, plan, tasks, peer: peerOf(tasks) }
 
   // Only two tasks ask, to spare the controller. Containers may lack Slurm's commands.
@@ -92,23 +89,16 @@ async function runFirstTask(run: TaskRun, typed: Options<'run'>, key: SharedKey,
   await checkOut(command.out)
 
   const secret = await readSecret(command.secretFile)
-  const end = await runOnLocalPeers(
-    {
-      command,
-      plan,
-      secret,
-      task: peer,
-      ownFolders: tasks.ownFolders,
-      onRemoval: (removal) => shareRemoval({ ...tasks, secret }, removal),
-    },
-    {
-      stop: takeStop(),
-      noted,
-      // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
-      onView: (view) => void (view.plan > 0 && key.remove().catch(() => {})),
-      onEnd: (outcome, runId) => tell(outcome, runId, typed),
-    },
-  )
+  const onRemoval = (removal: Removal) => shareRemoval({ ...tasks, secret }, removal)
+  const caller: Caller = {
+    stop: takeStop(),
+    noted,
+    // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
+    onView: (view) => void (view.plan > 0 && key.remove().catch(() => {})),
+    onEnd: (outcome, runId) => tell(outcome, runId, typed),
+  }
+  const end = await runOnLocalPeers({ ...run, secret, task: peer, onRemoval }, caller)
+
   const why = job === null || end.status === 'completed' ? null : await askWhyEnded(job.id)
   if (why !== null) say(why)
   return end.exit

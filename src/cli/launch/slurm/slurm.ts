@@ -9,10 +9,11 @@ import { plural } from '../../../shared/format.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { say } from '../../terminal/say.ts'
-import { Host, multiaddrOf, type Script } from '../remote/host.ts'
+import type { Host, Script } from '../remote/host.ts'
 import { type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
-import { ask, askAboutJob, askNodesUp, askWhyEnded, FORGOTTEN, plainEnvironment } from './ask.ts'
-import { ENDED, hasEnded, type Job, minutesToAsk, timeNotice } from './job.ts'
+import { ask, askAboutJob, askNodesUp, askWhyEnded, FORGOTTEN } from './ask.ts'
+import { hasEnded, type Job, minutesToAsk, timeNotice } from './job.ts'
+import { SlurmNode, STATE_ON } from './slurm-node.ts'
 
 /** Time for salloc to give its job back. */
 const RELEASE_MS = 5000
@@ -48,19 +49,6 @@ exec 3<&-
 wait $program
 `
 
-/** `state_on JOB NODE` prints the state of the job if it has that node, and nothing if it hasn't. It fails if Slurm doesn't answer. */
-const STATE_ON = `
-state_on() {
-  rows=$(squeue -h -a -t all -o '%T %N' -j "$1" 2>&1) || case $rows in *'${FORGOTTEN}'*) return 0;; *) echo "$rows" >&2; return 1;; esac
-  echo "$rows" | while read -r state nodes; do
-    case $state in ${ENDED}) continue;; esac
-    [ -n "$nodes" ] || continue
-    names=$(scontrol show hostnames "$nodes") || exit 1
-    if echo "$names" | grep -qxF "$2"; then echo "$state"; fi
-  done
-}
-`
-
 /**
  * `$1`: job, `$2`: its batch node. With `--no-kill`, Slurm keeps a job whose batch script has died with its node until the time
  * limit. This ends the job once Slurm has taken that node from it.
@@ -71,25 +59,6 @@ unset $(env | grep -o '^SQUEUE_[A-Z_0-9]*')
 while sleep 10; do
   state=$(state_on "$1" "$2") && [ -z "$state" ] && exec scancel "$1"
 done > /dev/null 2>&1
-`
-
-/**
- * If Slurm says that the job has lost the node or has ended, the program runs on this machine instead, where a shared home still has
- * the node's files. Slurm gives the processes of a job that ends 30 s by default, and they may still write.
- */
-const OR_HERE = `
-${STATE_ON}
-state= tries=0
-while [ -z "$job" ] || state=$(state_on "$job" "$node") || exit 1; [ "$state" = COMPLETING ] && [ $tries -lt 20 ]; do
-  sleep 2
-  tries=$((tries + 1))
-done
-[ -n "$state" ] || { export every_host=yes; exec "$@"; }
-`
-/** Slurm 21.08 lets steps overlap only with `--mem=0`, which gives each step all memory of the job. */
-const STEP = `
-exec srun $flags --nodelist="$node" --nodes=1 --ntasks=1 --job-name="$name" --overlap --whole --mem=0 --cpu-bind=none \
-  --no-kill --kill-on-bad-exit=0 --mpi=none --export=ALL --quiet "$@"
 `
 
 export interface SlurmOptions {
@@ -110,8 +79,11 @@ export class SlurmLauncher implements Launcher {
   readonly #options: SlurmOptions
   #job: string | null
   #nodes: Job['nodes'] = new Map()
+  /** Holds the job that this command has asked for. Null in a job of the user. */
   #salloc: ChildProcess | null = null
-  #watcher: Script | null = null
+  /** Runs `END_ORPHAN` on a second node of a batch job. */
+  #orphanWatch: Script | null = null
+  /** True after `find`: an earlier command has got the job. */
   #isAttached = false
   #isReleased = false
 
@@ -147,11 +119,12 @@ export class SlurmLauncher implements Launcher {
     const batch = await forbidRequeue(job)
     const other = nodes.findLast((node) => node !== batch)
     if (batch !== null && other !== undefined) {
-      this.#watcher = (await this.connect(other)).start(END_ORPHAN, [job.id, batch])
+      this.#orphanWatch = (await this.connect(other)).start(END_ORPHAN, [job.id, batch])
     }
     return nodes.slice(0, wanted ?? undefined)
   }
 
+  /** Asks Slurm for a new job, and returns its ID once it runs. */
   async #allocate(nodes: number): Promise<string> {
     await runClient('salloc', ['--version'])
     const { SALLOC_TIMELIMIT, SALLOC_PARTITION = '' } = process.env
@@ -188,7 +161,7 @@ export class SlurmLauncher implements Launcher {
     })
   }
 
-  /** An account may allow less time than the partition, and then the job waits forever. */
+  /** Says why a job still waits. An account may allow less time than the partition, and then the job waits forever. */
   async #tellWhyQueued(id: string): Promise<void> {
     const job = this.#job === null ? await askAboutJob(id).catch(() => null) : null
     if (job?.state !== 'PENDING') return
@@ -196,7 +169,7 @@ export class SlurmLauncher implements Launcher {
     say(`Slurm job ${id} waits with the reason ${job.reason}${advice}`)
   }
 
-  /** Null if the job has ended. */
+  /** Asks Slurm about the job, and remembers its nodes. Null if the job has ended. */
   async #look(): Promise<Job | null> {
     const job = this.#job === null ? null : await askAboutJob(this.#job)
     if (job === null || hasEnded(job)) return null
@@ -223,7 +196,7 @@ export class SlurmLauncher implements Launcher {
     return (await ask('squeue', '-h', '-a', '--me', '-o', '%i', `--name=${this.#jobName}`)).split('\n').filter(Boolean)
   }
 
-  /** A step is written as `12.0`, as `12_3.0` in an array, and by some versions as `12+1.0` in a heterogeneous job. */
+  /** Returns the user's own job in which this run has steps. A step is written as `12.0`, as `12_3.0` in an array, and by some versions as `12+1.0` in a heterogeneous job. */
   async #jobWithSteps(): Promise<string | null> {
     const steps = (await ask('squeue', '-h', '-a', '-s', '--me', '-o', '%i %j')).split('\n')
     return steps.find((step) => step.endsWith(` ${this.#jobName}`))?.split(/[+.]/)[0] ?? null
@@ -241,7 +214,7 @@ export class SlurmLauncher implements Launcher {
     // A peer that didn't answer may still work. The job of a detached run ends by itself after its last peer.
     if (this.#isAttached && kept.length > 0) return
     this.#isReleased = true
-    this.#watcher?.kill('SIGTERM')
+    this.#orphanWatch?.kill('SIGTERM')
     // salloc withdraws a request that is still waiting.
     if (this.#job === null) return void this.#salloc?.kill('SIGTERM')
     // Slurm records the job as completed if salloc ends it, but as cancelled after scancel.
@@ -307,51 +280,4 @@ export async function endIfOrphaned({ id, nodes }: Job, batch: string): Promise<
   const probe = new SlurmNode(batch, { ...step, address: batch, mayRunHere: false }).run('exit 0')
   void probe.then(({ code }) => code === 0 && watcher.stdin.end())
   await atMost(NODE_DOWN_MS, once(watcher, 'exit'))
-}
-
-interface NodeOptions {
-  /** Null if Slurm has no job for the run. */
-  readonly job: string | null
-  /** They name the job for srun. */
-  readonly flags: readonly string[]
-  /** Of the steps. */
-  readonly name: string
-  /** A host name or an IP address. */
-  readonly address: string
-  /** Scripts only read and remove files, so they may run on this machine if the node is gone. */
-  readonly mayRunHere: boolean
-}
-
-class SlurmNode extends Host {
-  readonly #options: NodeOptions
-
-  constructor(node: string, options: NodeOptions) {
-    super(node)
-    this.#options = options
-  }
-
-  #shellArguments(words: readonly string[]): string[] {
-    const { job, flags, name, mayRunHere } = this.#options
-    const script = `job=$1 flags=$2 name=$3 node=$4; shift 4${mayRunHere ? OR_HERE : ''}${STEP}`
-    return ['-c', script, 'srun', job ?? '', flags.join(' '), name, this.target, ...words]
-  }
-
-  protected spawn(words: readonly string[]): ChildProcess {
-    return spawn('sh', this.#shellArguments(words), { stdio: 'pipe', detached: true, env: plainEnvironment() })
-  }
-
-  override commandLine(script: string, args: readonly string[]): readonly string[] {
-    const plain = plainEnvironment()
-    const unset = Object.keys(process.env).flatMap((name) => (name in plain ? [] : ['-u', name]))
-    return ['env', ...unset, 'sh', ...this.#shellArguments(this.words(script, args))]
-  }
-
-  /** If srun gives up a node that doesn't answer, it prints an error, but exits with 0. */
-  isDisconnect(code: number, stderr = ''): boolean {
-    return code === 0 && /^srun: error: /m.test(stderr)
-  }
-
-  async reach(port: number): Promise<string> {
-    return multiaddrOf(this.#options.address, port)
-  }
 }

@@ -10,7 +10,7 @@ import { jsonIn } from '../../../shared/json-in.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { type AuditHosts, answerAudit, hostNamesOf, type OwnHost, type PastRun } from '../../kinds/mod.ts'
-import { readEnvironment } from '../../session/env-file.ts'
+import { readEnvironment, type Variables } from '../../session/env-file.ts'
 import { say } from '../../terminal/say.ts'
 import { checkHost, type ReadyHost } from '../remote/check-hosts.ts'
 import { type Host, printedBy, watchScript, whyFailed } from '../remote/host.ts'
@@ -19,8 +19,6 @@ import { installOn, programWords } from '../remote/install.ts'
 import type { Launcher } from '../remote/launcher.ts'
 import { listedHosts } from './maker.ts'
 import { sshLauncher, USUAL_SSH } from './ssh.ts'
-
-type Variables = Readonly<Record<string, string | undefined>>
 
 /** One line on standard input, because it may have credentials. */
 const lineSchema = z.object({ environment: z.record(z.string(), z.string()), request: z.unknown() })
@@ -71,10 +69,20 @@ export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run:
   const targets = (await listedHosts(command)) ?? []
   const own = hostsOfAgents(targets, plan, hostNamesOf(run))
   const environment = command.envFile === null ? {} : await readEnvironment(command.envFile)
-  const storage = [...hostNamesOf(run).keys()].flatMap(plan.targetsFor).flatMap((uri) => localPath(uri) ?? [])
-  return new HostAudits(own, targets[0] ?? '', sshLauncher(targets, plan.ssh ?? USUAL_SSH), environment, [
-    ...new Set(storage),
-  ])
+  const uris = [...hostNamesOf(run).keys()].flatMap(plan.targetsFor)
+  const storage = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))]
+  return new HostAudits(own, targets[0] ?? '', {
+    launcher: sshLauncher(targets, plan.ssh ?? USUAL_SSH),
+    environment,
+    storage,
+  })
+}
+
+interface Access {
+  readonly launcher: Launcher
+  readonly environment: Variables
+  /** The local places that the audits read. */
+  readonly storage: readonly string[]
 }
 
 /**
@@ -84,41 +92,30 @@ export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run:
 export class HostAudits implements AuditHosts {
   readonly own: ReadonlyMap<string, OwnHost>
   readonly other: string
-  readonly #launcher: Launcher
-  readonly #environment: Variables
-  /** The local places that the audits read. */
-  readonly #storage: readonly string[]
+  readonly #access: Access
   readonly #opened: Host[] = []
   readonly #ready = new Map<string, Promise<ReadyHost>>()
   /** The last audit of each host. The next one waits for it, because each is a process there. */
   readonly #last = new Map<string, Promise<unknown>>()
 
-  constructor(
-    own: ReadonlyMap<string, OwnHost>,
-    other: string,
-    launcher: Launcher,
-    environment: Variables,
-    storage: readonly string[] = [],
-  ) {
+  constructor(own: ReadonlyMap<string, OwnHost>, other: string, access: Access) {
     this.own = own
     this.other = other
-    this.#launcher = launcher
-    this.#environment = environment
-    this.#storage = storage
+    this.#access = access
   }
 
   async ask(target: string, request: object): Promise<unknown> {
     const ready = this.#ready.getOrInsertComputed(target, () => this.#prepare(target))
-    const line = JSON.stringify({ environment: this.#environment, request })
+    const line = JSON.stringify({ environment: this.#access.environment, request })
     const answer = Promise.allSettled([ready, this.#last.get(target)]).then(async () => await askOn(await ready, line))
     this.#last.set(target, answer)
     return await answer
   }
 
   async #prepare(target: string): Promise<ReadyHost> {
-    const host = await this.#launcher.connect(target)
+    const host = await this.#access.launcher.connect(target)
     this.#opened.push(host)
-    const ready = await checkHost({ target, name: target }, host, { ...NEEDS, storageOf: () => this.#storage })
+    const ready = await checkHost({ target, name: target }, host, { ...NEEDS, storageOf: () => this.#access.storage })
     if (Array.isArray(ready)) throw new Error(ready.join('; '))
     if (ready.facts.isInstalled) return ready
     say(`Copying the program to ${target}`)
