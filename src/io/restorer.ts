@@ -9,7 +9,6 @@ import type { Break, Repair } from '../work/inventory/damage.ts'
 import { EMPTY_INVENTORY } from '../work/inventory/inventory.ts'
 import { areNear, foldersOfOp, haveOnePlace, onAllEndpoints } from '../work/inventory/places.ts'
 import { agentFolder, setsIn, stageMark } from '../work/objects/collections.ts'
-import { limitsOfUnmeasuredWork, patienceOf } from '../work/progress.ts'
 import { type AgentCause, causeOf } from '../work/results/causes.ts'
 import type {
   CleanupWork,
@@ -30,7 +29,7 @@ import { setUpLanes } from './kinds/cleanup/runner.ts'
 import { surveyMemory } from './kinds/prepare/survey.ts'
 import type { PastStages } from './past-stages.ts'
 import { MOUNT_WAIT_MS } from './perform-stage.ts'
-import { untilAnswering } from './system/answering.ts'
+import { longWork, untilAnswering } from './system/answering.ts'
 import { now, sleep } from './system/clock.ts'
 import { isAllowed } from './system/containment.ts'
 
@@ -191,20 +190,10 @@ export class Restorer {
     if (uris.length === 0) return
 
     const { cleanup } = this.#resumption
-    const limits = {
-      ms: patienceOf(cleanup).silenceMs,
-      stillMs: patienceOf(limitsOfUnmeasuredWork(cleanup)).longCallMs,
-    }
-    const watched = { what: 'The check of free space', uris, signal, ...limits }
+    const { pool, containment } = this.#runtime
+    const watched = longWork('The check of free space', uris, cleanup, signal)
     const folder = agentFolder(cleanup.sharing, this.#context.agent)
-    await inThread(
-      this.#runtime.pool,
-      watched,
-      'checkSpaceForRepairs',
-      repairs,
-      folder,
-      this.#runtime.containment.safeguards,
-    )
+    await inThread(pool, watched, 'checkSpaceForRepairs', repairs, folder, containment.safeguards)
   }
 
   /** Returns a prepare of only this set, with the lanes, credentials and headers of the stage that has prepared it. */

@@ -44,3 +44,8 @@ export async function forEachConcurrently<Item>(
   }
   await Promise.all(Array.from({ length: most }, work))
 }
+
+/** Deals numbered tasks out to the threads in turn, and tells whether this one goes to the lane's thread. */
+export function isOfThread({ job, assignment }: LaneContext, task: number): boolean {
+  return task % job.threads === assignment.index % job.threads
+}

@@ -7,9 +7,8 @@ import { hasJobs, isWorkload } from '../../work/lanes/lane-plan.ts'
 import { measureThread } from '../system/cpu.ts'
 import { native, openLanes } from '../system/native.ts'
 import type { LaneThreads } from '../system/queue.ts'
-import { untilBeat } from './counters/beats.ts'
 import { CONTROL, GIVE_UP, HEAD } from './counters/board.ts'
-import type { NewsClock } from './counters/news.ts'
+import { type NewsClock, untilBeat } from './counters/news.ts'
 import { FileLane } from './file-lane.ts'
 import type { JobOnThread } from './job-on-thread.ts'
 import type { Job, KeptFiles } from './jobs.ts'
@@ -86,7 +85,7 @@ export async function driveRequestLanes(
     shared.busy = measureThread(spunMs)
     await Promise.all(
       lanes.map(({ lane, script }, at) => {
-        script.begin()
+        script.begin?.()
         const queue = threads?.queues[at]
         return runObjectLane(lane, script, queue === undefined ? null : { queue, wake: () => threads?.poll(0) })
       }),

@@ -75,7 +75,7 @@ export class FileLane {
 
   begin(): void {
     const script = this.#script
-    script.begin()
+    script.begin?.()
     if (this.#reader === null) this.#write()
     const until = leaseEnd(this.lane)
     if (isFinishing(this.lane)) this.#queue.stop()
@@ -212,7 +212,7 @@ export class FileLane {
   #callOff(op: Operation): void {
     if (op.attempt === 1) {
       this.#isOver = true
-      this.#script.drop(op)
+      this.#script.drop?.(op)
       return
     }
     op.attempt--

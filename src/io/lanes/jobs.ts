@@ -16,7 +16,7 @@ import type { LookUp } from '../stores/look-up.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { SharedLease } from '../system/lease.ts'
-import type { LaneSizes, RingPlan } from '../system/queue.ts'
+import type { LaneSizes } from '../system/queue.ts'
 import type { SharedSchedule } from '../system/schedule.ts'
 import type { ThreadLine } from '../system/thread-line.ts'
 import type { Allowance } from './counters/allowances.ts'
@@ -191,35 +191,32 @@ export interface PutRoll {
   readonly hasDamaged: boolean
 }
 
+/** What became of the puts that a listing has lacked. */
+export interface Unlisted {
+  /** What was read back, such as the confirmed faults. */
+  readonly reads: ReadBack[]
+  /** They exist. */
+  foundByName: number
+  /** They had to exist, and weren't found. */
+  unlisted: number
+}
+
 /** What the lanes of a thread have found out about written objects. */
-export interface PutNotes {
+export interface PutNotes extends Unlisted {
   /** The URIs of the first objects that gets found missing, or of a wrong size. */
   readonly suspects: string[]
-  /** What a cleanup has read back. */
-  readonly reads: ReadBack[]
-  /** The puts that its listings lacked: those that it has found by their names, and those that had to exist and weren't found. */
-  foundByName: number
-  unlisted: number
   /** All lanes of a cleanup have come to the end of their listings. */
   hasListedAll: boolean
 }
 
 /** What lanes on files may use. */
-export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse'> {
-  /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
-  readonly queueLength: number
-  readonly files: number
+export interface KeptFiles extends Omit<LaneSizes, 'lanes' | 'handles' | 'schedules'> {
   /** Folders that each lane keeps open while it runs its load: a power of two. */
   readonly laneFolders: number
-  /** The most that one system call transfers. */
-  readonly transferBytes: number
   /** Folders that JavaScript keeps open, for all lanes together. */
   readonly folders: number
   /** Files that all jobs together keep open. Their lanes only borrow one at a time. */
   readonly filesOfJobs: number
-  readonly rings: readonly RingPlan[]
-  /** Each lane has a second thread and buffer for its next contents: see native/filler.h. */
-  readonly hasFillers: boolean
 }
 
 export interface Job {
@@ -261,7 +258,7 @@ export interface Job {
   readonly gateways?: GatewayLoads | undefined
   /** What a prepare creates. */
   readonly shares?: readonly SetShare[]
-  /** In shared memory, for each set of a prepare: see counters/kept-objects.ts. */
+  /** In shared memory, for each set of a prepare: see counters/entry-totals.ts. */
   readonly keptCounts?: BigInt64Array
   /** A prepare syncs each file that has data. Default: no. */
   readonly syncsFiles?: boolean
@@ -285,6 +282,11 @@ export interface Job {
   /** Null if operations aren't logged. */
   readonly opLog: OpLogLink | null
 }
+
+/** The objects from which the lanes of one agent choose. */
+export type LoadObjects = Pick<Job, 'context' | 'sources' | 'listings'>
+/** The same, or the log that they follow. */
+export type LoadFiles = LoadObjects & Pick<Job, 'logPart'>
 
 /** What a thread offers to the engine. */
 export type ThreadCalls = {

@@ -36,7 +36,7 @@ export interface LoadEnd {
  */
 export interface Script {
   /** Called once the stage's start is known. */
-  begin(): void
+  begin?(): void
   /** Fills in the next operation. `isAlone`: all earlier ones of this lane have ended. */
   next(op: Operation, isAlone: boolean): Next
   /** Records an operation. Returns when to do it again, ms; 0 if that isn't wanted. */
@@ -48,7 +48,7 @@ export interface Script {
   /** Puts things in order after all lanes of the thread have ended. Not measured. */
   tidy?(): void
   /** The time was up before this operation could begin. */
-  drop(op: Operation): void
+  drop?(op: Operation): void
   /** `at`: when the last operation ended, by the thread's clock, ms. */
   finish(at: number): void
   /** After an error: no operation may begin before this time, ms. */
@@ -162,8 +162,7 @@ export function isMissing(error: unknown): boolean {
 export function forEachDeleted(op: Operation, record: () => void): void {
   const { error, paths } = op
   for (const path of paths) {
-    const cut = path.lastIndexOf('/') + 1
-    op.ref.name(path.slice(0, cut), path.slice(cut))
+    op.ref.path(path)
     op.error = error ?? op.failures.get(path)
     record()
   }

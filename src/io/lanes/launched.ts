@@ -50,12 +50,8 @@ export class Launched {
         },
       )
       // Whoever awaits `done` reports a thread that is lost, or that couldn't get its lanes ready.
-      done
-        .then(({ putNotes }) => putNotes && this.putNotes.push(putNotes))
-        .then(
-          () => ready.resolve(),
-          () => ready.resolve(),
-        )
+      const noted = done.then(({ putNotes }) => putNotes && this.putNotes.push(putNotes))
+      void Promise.allSettled([noted]).then(() => ready.resolve())
       return done
     })
   }

@@ -69,7 +69,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
       readyAt = op.begunAt
     }
     if (isStopped(lane) || readyAt >= script.deadline) {
-      script.drop(op)
+      script.drop?.(op)
       last = op.begunAt
       break
     }

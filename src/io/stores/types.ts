@@ -70,6 +70,12 @@ export class ObjectRef {
     this.#located = true
   }
 
+  /** The same, by its path below the store's base. */
+  path(path: string): void {
+    const cut = path.lastIndexOf('/') + 1
+    this.name(path.slice(0, cut), path.slice(cut))
+  }
+
   copy(from: ObjectRef): void {
     this.collection = from.collection
     this.collectionIndex = from.collectionIndex

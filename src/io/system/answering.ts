@@ -8,7 +8,7 @@ import path from 'node:path'
 import { codeOf, IoError } from '../../shared/io-errors.ts'
 import { localPath } from '../../shared/schemes.ts'
 import { diskCountersOf } from '../../shared/system/disk-counters.ts'
-import { SILENCE_MS, Stillness } from '../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf, SILENCE_MS, Stillness, type TimeLimits } from '../../work/progress.ts'
 import { sleep } from './clock.ts'
 import { Scope } from './disposables.ts'
 
@@ -43,13 +43,12 @@ export async function untilAnswering(
   }
 }
 
-/** Runs `look`, which blocks on these folders, if their file systems answer soon. Otherwise it returns undefined. */
-export async function ifAnswering<T>(uris: readonly string[], look: () => T): Promise<T | undefined> {
-  const isAnswering = await untilAnswering(uris, SOON_MS).then(
+/** Tells whether the file systems of these URIs answer within `ms`. */
+export function isAnswering(uris: readonly string[], ms = SOON_MS): Promise<boolean> {
+  return untilAnswering(uris, ms).then(
     () => true,
     () => false,
   )
-  return isAnswering ? look() : undefined
 }
 
 export interface Watched {
@@ -63,6 +62,12 @@ export interface Watched {
   /** Any number that changes when the work makes progress, such as the names listed so far. Default: only its end is progress. */
   readonly progress?: () => number
   readonly signal: AbortSignal
+}
+
+/** Returns the limits for work beside a load, such as a sync, whose calls may take long without showing progress. */
+export function longWork(what: string, uris: readonly string[], limits: TimeLimits, signal: AbortSignal): Watched {
+  const stillMs = patienceOf(limitsOfUnmeasuredWork(limits)).longCallMs
+  return { what, uris, ms: patienceOf(limits).silenceMs, stillMs, signal }
 }
 
 /**

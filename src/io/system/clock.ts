@@ -8,6 +8,12 @@ const TIMER_MS_MAX = 2 ** 31 - 1
 
 export { now } from '../../shared/system/clock.ts'
 
+/** Time for code that tests run with a simulated one. */
+export interface Clock {
+  now(): number
+  sleep(ms: number, signal?: AbortSignal): Promise<void>
+}
+
 /** Resolves after `ms`, even if that is months; rejects with the signal's reason when aborted. */
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   let left = ms

@@ -1,9 +1,16 @@
-/** The environment of commands that a plan runs. */
+/** What this process knows about its surroundings, and the environment of commands that a plan runs. */
 
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import process from 'node:process'
 import { orElse } from '../../shared/io-errors.ts'
 import type { StageContext } from '../../work/types.ts'
+import { readTextOrEmpty } from './cpu.ts'
+
+/** Returns the name of this host, or '' if the runtime hides it. */
+export const hostName = (): string => orElse(hostname, '')
+
+/** Returns the ID that the kernel has drawn at its start, or '' if the system doesn't say. Containers of one host share it. */
+export const bootId = (): string => readTextOrEmpty('/proc/sys/kernel/random/boot_id').trim()
 
 /**
  * Returns the environment for a command of a plan: `env`, and the PACELINE_ variables of the stage. Of this node's environment it only has

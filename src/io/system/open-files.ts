@@ -1,4 +1,4 @@
-/** How many files this process may have open at once, and how much address space it has. */
+/** How many files this process may have open at once. */
 
 import { readTextOrEmpty } from './cpu.ts'
 
@@ -8,11 +8,5 @@ import { readTextOrEmpty } from './cpu.ts'
  */
 export function openFilesMax(): number {
   const soft = /^Max open files\s+(\d+)/m.exec(readTextOrEmpty('/proc/self/limits'))?.[1]
-  return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft)
-}
-
-/** Returns the limit of this process's address space in bytes, as `ulimit -v` sets it. Infinity if there is no limit. */
-export function addressBytesMax(): number {
-  const soft = /^Max address space\s+(\d+)/m.exec(readTextOrEmpty('/proc/self/limits'))?.[1]
   return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft)
 }

@@ -4,18 +4,12 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import process from 'node:process'
 import { codeOf, orElse } from '../../shared/io-errors.ts'
 
-/** Environment variable of a command that holds its mark. */
+/** The environment variable that holds a command's mark, which is a random ID. */
 export const MARK_VARIABLE = 'PACELINE_COMMAND_ID'
-
-/** Returns a new random ID for a command's environment (MARK_VARIABLE), by which all processes that it starts can be found. */
-export function newMark(): string {
-  return randomUUID()
-}
 
 /** Sends a signal to the process group `id`, and to all processes with the mark that left it. */
 export function endProcesses(id: number, mark: string, signal: NodeJS.Signals): void {

@@ -33,14 +33,8 @@ export const CLOSED = 2
  * Starts a worker thread for each lane, which performs its requests through `node:fs` instead of the C module. Blocks until they are up,
  * and returns their queues.
  */
-export function openWorkers({
-  lanes,
-  queueLength,
-  files,
-  transferBytes,
-  isOnFuse = false,
-  schedules = [],
-}: LaneSizes): LaneThreads {
+export function openWorkers(sizes: LaneSizes): LaneThreads {
+  const { lanes, queueLength, files, transferBytes, isOnFuse = false, schedules = [] } = sizes
   const bell = new SharedArrayBuffer(4)
   const rings = new Int32Array(bell)
   const length = Math.min(queueLength, QUEUE_LENGTH_MAX)

@@ -56,14 +56,8 @@ export interface ScheduleOptions extends Pick<SharedSchedule, 'meanBytes' | 'arr
 }
 
 /** Creates the shared state of a fixed rate's schedule, with the time of its first operation. Each thread uses it through a `Schedule`. */
-export function newSchedule({
-  perSecond,
-  meanBytes,
-  arrivals,
-  seed,
-  phase,
-  durationMs,
-}: ScheduleOptions): SharedSchedule {
+export function newSchedule(options: ScheduleOptions): SharedSchedule {
+  const { perSecond, meanBytes, arrivals, seed, phase, durationMs } = options
   const memory = new SharedArrayBuffer(8 * STATE.LENGTH)
   const gapMs = (1000 * (meanBytes ?? 1)) / perSecond
   const spreadMs = Math.min(gapMs, SPREAD_MS_MAX, durationMs ?? gapMs)

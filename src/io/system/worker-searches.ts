@@ -1,10 +1,11 @@
 /** What a worker finds out about files and folders, like `has_holes`, `ends_with_zeros` and `count_files` in native/files.c. */
 
 import { isUtf8 } from 'node:buffer'
-import { closeSync, constants, type Dirent, opendirSync, openSync, readdirSync, readSync } from 'node:fs'
+import { constants, type Dirent, opendirSync, openSync, readdirSync, readSync } from 'node:fs'
 import { codeOf, isFolderGone } from '../../shared/io-errors.ts'
 import { PAGE_BYTES } from '../../work/limits.ts'
 import { isMark } from '../../work/objects/ownership.ts'
+import { closingFile } from './disposables.ts'
 
 const NAMES_AT_ONCE = 256
 const PROBES = 64
@@ -14,19 +15,15 @@ const TO_READ = O_RDONLY | O_NOFOLLOW | O_NONBLOCK
 
 /** Guesses whether a file is sparse: it probes up to 64 pages, and is true if one of them begins with zeros. */
 export function hasHoles(path: Buffer, size: number): boolean {
-  const fd = openSync(path, TO_READ)
-  try {
-    const pages = Math.ceil(size / PAGE_BYTES)
-    const probes = Math.min(PROBES, pages)
-    for (let i = 0; i < probes; i++) {
-      const start = Buffer.alloc(PROBE_BYTES)
-      readSync(fd, start, 0, start.length, Math.floor((i * (pages - 1)) / Math.max(1, probes - 1)) * PAGE_BYTES)
-      if (start.every((byte) => byte === 0)) return true
-    }
-    return false
-  } finally {
-    closeSync(fd)
+  using file = closingFile(openSync(path, TO_READ))
+  const pages = Math.ceil(size / PAGE_BYTES)
+  const probes = Math.min(PROBES, pages)
+  for (let i = 0; i < probes; i++) {
+    const start = Buffer.alloc(PROBE_BYTES)
+    readSync(file.fd, start, 0, start.length, Math.floor((i * (pages - 1)) / Math.max(1, probes - 1)) * PAGE_BYTES)
+    if (start.every((byte) => byte === 0)) return true
   }
+  return false
 }
 
 /**
@@ -36,13 +33,9 @@ export function hasHoles(path: Buffer, size: number): boolean {
 export function endsWithZeros(path: Buffer, size: number, page: Buffer): boolean {
   const last = Math.floor(Math.max(0, size - PROBE_BYTES) / PAGE_BYTES) * PAGE_BYTES
   const readWith = (flags: number): boolean => {
-    const fd = openSync(path, flags)
-    try {
-      const got = readSync(fd, page, 0, PAGE_BYTES, last)
-      return page.subarray(0, Math.min(got, PROBE_BYTES)).every((byte) => byte === 0)
-    } finally {
-      closeSync(fd)
-    }
+    using file = closingFile(openSync(path, flags))
+    const got = readSync(file.fd, page, 0, PAGE_BYTES, last)
+    return page.subarray(0, Math.min(got, PROBE_BYTES)).every((byte) => byte === 0)
   }
 
   try {
@@ -81,10 +74,6 @@ function countBelow(subfolder: Buffer, onProgress: () => void): number {
 function* entriesIn(path: Buffer): Iterable<Dirent<string | Buffer>> {
   if (!isUtf8(path)) return yield* readdirSync(path, { withFileTypes: true, encoding: 'buffer' })
 
-  const folder = opendirSync(String(path), { bufferSize: NAMES_AT_ONCE, encoding: 'buffer' as BufferEncoding })
-  try {
-    for (let entry = folder.readSync(); entry !== null; entry = folder.readSync()) yield entry
-  } finally {
-    folder.closeSync()
-  }
+  using folder = opendirSync(String(path), { bufferSize: NAMES_AT_ONCE, encoding: 'buffer' as BufferEncoding })
+  for (let entry = folder.readSync(); entry !== null; entry = folder.readSync()) yield entry
 }

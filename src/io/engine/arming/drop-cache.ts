@@ -7,16 +7,16 @@ import { parseUri } from '../../../shared/uri.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
 import { transferOf } from '../../../work/operations.ts'
-import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
+import type { LoadObjects } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { whileAnswering } from '../../system/answering.ts'
+import { longWork, whileAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { encodeName } from '../../system/names.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { ownCacheWarning } from '../meters/own-caches.ts'
-import { numbersIn, type ReadFiles, type ReadLoad } from '../tasks/read-files.ts'
+import { numbersIn, type ReadFiles } from '../tasks/read-files.ts'
 import { compute, type Threads } from '../tasks/run-task.ts'
 
 /** Files that the C module gets at once. */
@@ -68,23 +68,17 @@ export function dropForWorkload(
     return file
   })
 
-  const watched = {
-    what: 'Dropping cached files',
-    uris: urisOf(work),
-    ms: patienceOf(work).silenceMs,
-    stillMs: patienceOf(limitsOfUnmeasuredWork(work)).longCallMs,
-    progress: () => taken - (native()?.toDrop() ?? 0),
-    signal,
-  }
+  const progress = (): number => taken - (native()?.toDrop() ?? 0)
+  const watched = { ...longWork('Dropping cached files', urisOf(work), work, signal), progress }
   return whileAnswering(watched, (stop) => dropCache(counted, stop))
 }
 
 /** Paths of the files that this agent will read through the page cache. Files that the plan has made empty are left out. */
-export async function pathsToRead(load: ReadLoad, work: ExecuteWork, threads: Threads): Promise<Iterable<string>> {
+export async function pathsToRead(load: LoadObjects, work: ExecuteWork, threads: Threads): Promise<Iterable<string>> {
   return pathsOf(await compute(threads, 'readFiles', load, work), load, work)
 }
 
-function* pathsOf(files: ReadFiles, { sources, listings, context }: ReadLoad, work: ExecuteWork): Iterable<string> {
+function* pathsOf(files: ReadFiles, { sources, listings, context }: LoadObjects, work: ExecuteWork): Iterable<string> {
   const prepared = sources.flatMap((source) => (source.kind === 'objects' ? source.prepared : []))
   for (const [index, set] of new Map(prepared.map((part) => [part.index, part.set]))) {
     const collection = collectionOf(set, agentFolder(work.sharing, context.agent))

@@ -1,11 +1,12 @@
 /** What all stages on lanes do: they check their folders, set up their lanes, and start them together. */
 
 import { kindOf, localPath } from '../../../shared/schemes.ts'
+import { ownLimits } from '../../../shared/system/process-limits.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { getsFillers } from '../../../work/lanes/fillers.ts'
-import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
 import {
   changedFolders,
+  type LaneWork,
   laneGroups,
   needsQueues,
   needsRequests,
@@ -30,7 +31,7 @@ import { checkAllowed, checkOutsideDev, resolveUri } from '../../system/containm
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
 import { Scope } from '../../system/disposables.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
-import { addressBytesMax, openFilesMax } from '../../system/open-files.ts'
+import { openFilesMax } from '../../system/open-files.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
 import type { PlanRuntime, Runner } from '../plan/runtime.ts'
 import { beforeLoad, withAmendedEditions } from '../running/editor.ts'
@@ -135,7 +136,7 @@ export class LaneStage {
     const slots = slotsFor(work)
     const loadNames = loadNamesOf(work, this.context)
     const rows = rowsOf('ops' in work ? work : {}, loadNames)
-    const host = { cpus: usableCpus(), memoryBytes: usableMemory(), addressBytes: addressBytesMax() }
+    const host = { cpus: usableCpus(), memoryBytes: usableMemory(), addressBytes: ownLimits().addressBytes }
     const threads = await pool.take(threadsFor(work, lanes.length, this.context, host))
     const loads = [...new Set(loadNames.values())]
     const loadOfEntry = Object.fromEntries([...loadNames].map(([position, name]) => [position, loads.indexOf(name)]))

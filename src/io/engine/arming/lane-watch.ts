@@ -1,7 +1,7 @@
 /** Watches the lanes of a running stage from their start, reports their progress, and builds the result. */
 
 import { IoError, type IoErrorCode, messageOf } from '../../../shared/io-errors.ts'
-import { hasJobs, isPaced, spreadsEvenly, UNTIMED } from '../../../work/lanes/lane-plan.ts'
+import { isPaced, spreadsEvenly, UNTIMED } from '../../../work/lanes/lane-plan.ts'
 import { LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { OPS } from '../../../work/operations.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
@@ -14,7 +14,6 @@ import { type Board, CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import { hasLargeTransfers } from '../../lanes/huge-pages.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { now } from '../../system/clock.ts'
-import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
 import type { CacheEvidenceWatch } from '../meters/cache-evidence.ts'
 import type { Device } from '../meters/devices.ts'
@@ -32,7 +31,7 @@ import {
   withWaiting,
 } from '../meters/gauge.ts'
 import type { Target } from '../meters/host.ts'
-import { lanesOfLoads } from '../meters/load-lanes.ts'
+import { setupOf } from '../meters/lane-setup.ts'
 import { StageMeter } from '../meters/meter.ts'
 import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
@@ -60,15 +59,11 @@ export class LaneWatch {
   readonly #launched: Launched
   readonly #boards: readonly Board[]
   readonly #target: Target
+  readonly #rules: WatchRules
   readonly #load: NonNullable<WatchRules['load']>
   readonly #meter: StageMeter
-  readonly #cacheEvidence: WatchRules['cacheEvidence']
-  readonly #usualOp: OpName
-  readonly #onHalfway: WatchRules['onHalfway']
   readonly #facts: FactsOfThreads
   readonly #ends: LaneEnds
-  /** Whether an earlier look has seen the start of a lane. */
-  #startSeen = false
   /**
    * The start time that was reported; null until then. The result has the same time, even if a lane that had no core notes an earlier one
    * later.
@@ -76,20 +71,15 @@ export class LaneWatch {
   #startedAt: number | null = null
 
   /** `devices`: null if they aren't known. */
-  constructor(
-    launched: Launched,
-    devices: readonly Device[] | null,
-    { done, load, cacheEvidence, usualOp = 'put', onHalfway }: WatchRules,
-  ) {
+  constructor(launched: Launched, devices: readonly Device[] | null, rules: WatchRules) {
+    const { done, load } = rules
     const { boards, threads, job } = launched
     this.#launched = launched
     this.#boards = boards
     const connections = job.remote === null ? undefined : () => this.#facts.all.flatMap((facts) => facts.connections)
     this.#target = { devices, connections }
     this.#load = load ?? UNTIMED
-    this.#cacheEvidence = cacheEvidence
-    this.#usualOp = usualOp
-    this.#onHalfway = onHalfway
+    this.#rules = rules
     this.#facts = new FactsOfThreads(threads.length)
     this.#ends = new LaneEnds(launched, this.#facts)
     this.#meter = new StageMeter({
@@ -125,23 +115,24 @@ export class LaneWatch {
     const startAt = Math.max(options.startAt, now())
     launched.start(startAt)
     meter.start(startAt, options)
-    meter.callAt(startAt + QUIET_AFTER_START_MS, (at) => (this.#tellStart(options) ? null : at + QUIET_AFTER_START_MS))
-    const since = startAt + this.#load.warmupMs
-    meter.callAt(since > startAt ? since : null, () => {
-      traffic = measureTraffic(devices, { since, connections })
-      return null
-    })
+    this.#lookForStart(startAt + QUIET_AFTER_START_MS, options)
+
+    const { warmupMs, durationMs, takesLastLook } = this.#load
+    const since = startAt + warmupMs
+    if (warmupMs > 0) {
+      meter.callAt(since, () => {
+        traffic = measureTraffic(devices, { since, connections })
+      })
+    }
     // The CPUs are idle until the start, which would hide that they are saturated afterwards.
     meter.callAt(Math.max(since, startAt + QUIET_AFTER_START_MS), () => {
       room = measureRoom()
-      return null
     })
-    const { durationMs, takesLastLook } = this.#load
-    // Lanes on files bring their counters up to date just before each reading.
-    meter.callAt(durationMs === null ? null : since + Math.round(durationMs / 2 / READING_MS) * READING_MS, (at) => {
-      this.#onHalfway?.(since + (durationMs ?? 0) - at)
-      return null
-    })
+    if (durationMs !== null) {
+      // Lanes on files bring their counters up to date just before each reading.
+      const halfwayAt = since + Math.round(durationMs / 2 / READING_MS) * READING_MS
+      meter.callAt(halfwayAt, (at) => this.#rules.onHalfway?.(since + durationMs - at))
+    }
 
     const evidence = (cpus: CpuRoom): Partial<StageResult> => {
       const seesThreads = this.#facts.all.every(({ busy }) => busy !== null)
@@ -154,18 +145,18 @@ export class LaneWatch {
     }
     const roomSoFar = cacheReading(() => room(), since)
     const asEdition = (result: StageResult): StageResult =>
-      this.#withLimits(this.#cacheEvidence?.soFar(result) ?? result)
+      this.#withLimits(this.#rules.cacheEvidence?.soFar(result) ?? result)
     const soFar = (): StageResult =>
       this.#withFailure(meter.soFar({ ...this.#soFar(startAt), ...evidence(roomSoFar()) }), signal)
     draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
 
     const lastLookMs = takesLastLook === true ? LAST_LOOK_MS : 0
     await this.#ends.wait(durationMs === null ? null : since + durationMs + lastLookMs, options)
-    this.#tellStart(options, true)
+    this.#tellStart(options)
     const measured = meter.finish(() => ({ ...evidence(room()), ...this.#result(startAt, this.#boards, 0) }))
     const result = this.#withFailure(measured, signal)
     draft?.show(() => asEdition(withSoFar(result, { isOver: true })))
-    return this.#withLimits((await this.#cacheEvidence?.finish(result)) ?? result)
+    return this.#withLimits((await this.#rules.cacheEvidence?.finish(result)) ?? result)
   }
 
   /** Returns the result so far: what `#result` would give if all lanes were given up now. */
@@ -219,20 +210,23 @@ export class LaneWatch {
     return count > 0 ? causeOf('NO_MORE_THREADS', { count }) : null
   }
 
-  /**
-   * Reports the start once, and returns whether that is done. Lanes send no message for it, because that would wake this thread while
-   * they need all cores.
-   */
-  #tellStart(options: RunOptions, isOver = false): boolean {
-    const starts = this.#boards.map(({ head }) => head[HEAD.STARTED_AT] ?? 0).filter((at) => at > 0)
-    if (this.#startedAt !== null || starts.length === 0) return this.#startedAt !== null
-    // Lanes note their starts one after another, so the earliest one may be missing at the first look.
-    const isKnown = isOver || this.#startSeen || starts.length === this.#boards.length
-    this.#startSeen = true
-    if (!isKnown) return false
+  /** Looks at the boards until the start is known. Lanes send no message for it, because that would wake this thread while they need all cores. */
+  #lookForStart(lookAt: number, options: RunOptions, wasSeen = false): void {
+    this.#meter.callAt(lookAt, (at) => {
+      // Lanes note their starts one after another, so the earliest one may be missing at the first look.
+      const started = timesAt(this.#boards, HEAD.STARTED_AT).length
+      if (wasSeen || started === this.#boards.length) this.#tellStart(options)
+      else this.#lookForStart(at + QUIET_AFTER_START_MS, options, started > 0)
+    })
+  }
+
+  /** Reports the earliest start of a lane, once. */
+  #tellStart({ onStarted }: RunOptions): void {
+    const starts = timesAt(this.#boards, HEAD.STARTED_AT)
+    if (this.#startedAt !== null || starts.length === 0) return
+
     this.#startedAt = Math.min(...starts)
-    options.onStarted?.(this.#startedAt)
-    return true
+    onStarted?.(this.#startedAt)
   }
 
   /** The operations in which lanes were given up, with their waits in the measured time. Each gets the likeliest of `rows`. */
@@ -248,7 +242,7 @@ export class LaneWatch {
       const ms = until - Math.max(from, startAt + this.#load.warmupMs)
       if (since === 0 || ms <= 0) return []
 
-      const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#usualOp
+      const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#rules.usualOp ?? 'put'
       const names = assignments[lane]?.ops.flatMap((at) => (entries[at]?.op === op ? [entries[at].name] : [])) ?? []
       const load = loads[position]
       const ofLoad = byCount.filter((row) => row.op === op && row.load === load)
@@ -283,11 +277,11 @@ export class LaneWatch {
     const counted = collectStats(boards, bits)
     // Every edition has operations in flight. They must not add a row for an unknown size to a healthy load.
     const waiting = this.#waiting(boards, startAt, bits > 0 ? counted : [])
-    const at = (position: number): number[] => boards.map(({ head }) => head[position] ?? 0).filter((time) => time > 0)
-    const endedAt = Math.max(startAt, ...at(HEAD.ENDED_AT))
+    const ends = timesAt(boards, HEAD.ENDED_AT)
+    const endedAt = Math.max(startAt, ...ends)
     const startedAt = Math.min(endedAt, this.#startedAt ?? endedAt)
-    const measuredAt = Math.min(endedAt, ...at(HEAD.MEASURED_AT))
-    const ends = at(HEAD.ENDED_AT).map((end) => Math.max(0, end - measuredAt) / 1000)
+    const measuredAt = Math.min(endedAt, ...timesAt(boards, HEAD.MEASURED_AT))
+    const doneSeconds = ends.map((end) => Math.max(0, end - measuredAt) / 1000)
     const seconds = measuredSeconds(boards, this.#load.durationMs)
     const all = withWaiting(counted, waiting)
     const stats = withUnsent(all, unsentOf(this.#launched, endedAt)).map((one) =>
@@ -308,20 +302,9 @@ export class LaneWatch {
         missing: sum(HEAD.MISSING),
       },
       repeated: sum(HEAD.REPEATED),
-      measuring: {
-        latencyFrom: isPaced(this.#launched.job.work) ? 'intended_start' : 'start',
-        threads: this.#launched.job.remote !== null || sum(HEAD.IN_RING) > 0 ? 'shared' : 'own',
-        ...(this.#launched.job.remote === null ? {} : { requestThreads: this.#launched.job.threads }),
-        ...(hasJobs(this.#launched.job.work) && {
-          jobs: this.#launched.assignments.filter(({ inJob }) => inJob.lane === 0).length,
-        }),
-        ...lanesOfLoads(this.#launched),
-        clockReadNs: clockReadNs(),
-        stalledMs: 0,
-        ...laneUsageOf(boards, seconds),
-      },
-      firstLaneDoneSeconds: ends.length === 0 ? 0 : Math.min(...ends),
-      lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
+      measuring: { ...setupOf(this.#launched), stalledMs: 0, ...laneUsageOf(boards, seconds) },
+      firstLaneDoneSeconds: ends.length === 0 ? 0 : Math.min(...doneSeconds),
+      lastLaneDoneSeconds: Math.max(0, ...doneSeconds),
       ...this.#facts.details(bits),
       ...(this.#facts.all.some((facts) => facts.hasHugeBuffers) && hasLargeTransfers(stats) && { hadHugePages: true }),
       ...(spreadsEvenly(this.#launched.job.work) && { hasEndpointsAlike: true }),
@@ -333,4 +316,9 @@ export class LaneWatch {
 function reasonOf(signal: AbortSignal): string {
   const reason = messageOf(signal.reason)
   return signal.reason instanceof DOMException || reason === '' ? '' : `: ${reason}`
+}
+
+/** Returns the times that lanes have noted at a position of HEAD. Lanes that have noted none yet are left out. */
+function timesAt(boards: readonly Board[], position: number): number[] {
+  return boards.map(({ head }) => head[position] ?? 0).filter((time) => time > 0)
 }

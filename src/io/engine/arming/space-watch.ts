@@ -30,7 +30,7 @@ import { freeingMsOf } from '../../stores/late-space.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { usableCpus } from '../../system/cpu.ts'
-import { reclaimSpaceIn } from '../tasks/reclaim.ts'
+import { reclaimSpaceIn } from '../tasks/run-task.ts'
 import { type Grant, SpaceBudget } from './space-budget.ts'
 
 /** The free space of a file system that takes longer to answer before the start counts as unknown, ms. */

@@ -5,6 +5,7 @@
 
 import type { Note } from '../../../work/channel/asking.ts'
 import type { Topic } from '../../../work/channel/topic.ts'
+import type { Clock } from '../../system/clock.ts'
 import type { Channel } from './channel.ts'
 
 /** An agent that owes an answer for this long gets a ping. */
@@ -19,7 +20,7 @@ export type NoAnswer = 'lost' | 'silent' | 'over'
 export interface AskingOptions<Question, Answer> {
   readonly channel: Channel
   readonly topic: Topic<Note<Question, Answer>>
-  readonly clock: { now(): number; sleep(ms: number): Promise<void> }
+  readonly clock: Clock
   /** Only agents with the same scope hear each other. It keeps the runs of a stage apart. */
   readonly scope?: string
   /** This agent's name, if it also asks itself. */

@@ -3,7 +3,8 @@
 import { handoverTopic, PAGE_CHARS, type Page } from '../../../work/channel/handover.ts'
 import type { Post, Topic } from '../../../work/channel/topic.ts'
 import type { StageContext } from '../../../work/types.ts'
-import { Asking, type AskingOptions, type NoAnswer, PING_MS } from './asking.ts'
+import type { Clock } from '../../system/clock.ts'
+import { Asking, type NoAnswer, PING_MS } from './asking.ts'
 import type { Channel } from './channel.ts'
 
 /** This many of the next agents keep what a process knows, for its successor. */
@@ -15,7 +16,7 @@ const NO_PAGE = Number.MAX_SAFE_INTEGER
 type Members = Pick<StageContext, 'agent' | 'agents'>
 
 /** Returns at most `count` other agents: those after this agent in the list, and then those from the list's start. */
-export function nextAgents({ agent, agents }: Members, count: number): string[] {
+export function nextAgents({ agent, agents }: Members, count = agents.length): string[] {
   const at = agents.indexOf(agent)
   return [...agents.slice(at + 1), ...agents.slice(0, Math.max(0, at))].slice(0, count)
 }
@@ -26,7 +27,7 @@ export function nextAgents({ agent, agents }: Members, count: number): string[] 
  */
 export class Handover {
   readonly #channel: Channel
-  readonly #clock: AskingOptions<number, Page>['clock']
+  readonly #clock: Clock
   readonly #topics: readonly Topic[]
   readonly #asking: Asking<number, Page>
   readonly #additions = new Map<Topic, (message: unknown) => unknown>()
@@ -36,7 +37,7 @@ export class Handover {
   #asked: Promise<unknown> | null = null
 
   /** From now on, this agent answers with the states of these topics, in this order. */
-  constructor(channel: Channel, clock: AskingOptions<number, Page>['clock'], topics: readonly Topic[]) {
+  constructor(channel: Channel, clock: Clock, topics: readonly Topic[]) {
     this.#channel = channel
     this.#clock = clock
     this.#topics = topics

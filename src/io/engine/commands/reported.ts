@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
 import { IoError, orElse } from '../../../shared/io-errors.ts'
+import { jsonIn } from '../../../shared/json-in.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { meanBucket } from '../../../work/objects/sizes.ts'
 import { MEASURED_OPS, OPERATIONS } from '../../../work/operations.ts'
@@ -63,13 +64,10 @@ function readStats(file: string): OpStats[] {
 function parseLine(text: string, number: number): OpStats {
   const fail = (why: string): IoError =>
     new IoError('BAD_RESULT', `Line ${number} of the command's PACELINE_RESULTS cannot be used: ${why}`)
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    // The parser's message quotes the line, which may have a private text.
-    throw fail("it isn't JSON")
-  }
+  // The parser's message quotes the line, which may have a private text.
+  const value = jsonIn(text)
+  if (value === undefined) throw fail("it isn't JSON")
+
   const parsed = line.safeParse(value)
   if (!parsed.success) {
     const [issue] = parsed.error.issues

@@ -1,6 +1,7 @@
 /** Runs a command of a plan: without a shell, in a fixed environment, and in a process group that ends with the stage. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { addAbortListener } from 'node:events'
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import { commandWithUserUmask } from '../../../shared/system/user-umask.ts'
@@ -13,7 +14,7 @@ import { sleep } from '../../system/clock.ts'
 import { checkExecAllowed } from '../../system/containment.ts'
 import { Scope } from '../../system/disposables.ts'
 import { commandEnvironment } from '../../system/environment.ts'
-import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../../system/processes.ts'
+import { endProcesses, MARK_VARIABLE, startGuarded } from '../../system/processes.ts'
 import { withReported } from './reported.ts'
 
 /** How long to wait for the rest of a command's output, ms: child processes that it left behind may keep the pipe open. */
@@ -66,7 +67,7 @@ async function runProcess(
   startedAt: number,
   signal: AbortSignal,
 ): Promise<StageResult> {
-  const mark = newMark()
+  const mark = randomUUID()
   const { child, endGuard } = startGuarded(mark, () =>
     // Its own process group, so that everything it starts can be ended with it.
     spawn(...commandWithUserUmask(command, args), {

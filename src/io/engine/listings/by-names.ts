@@ -12,7 +12,7 @@ import { isMissing } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import type { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
-import { batchesOf, Inquiry, type Unlisted } from './inquiry.ts'
+import { askForAll, batchesOf } from './inquiry.ts'
 import { type ListAccess, openReader, pagesIn, type Reader } from './listing.ts'
 
 const REQUESTS_AT_ONCE = 32
@@ -54,13 +54,7 @@ export async function checkKept(objects: NamedObjects, access: ListAccess): Prom
   using reader = await openReader(access)
   const listed = await listedSizes(objects, reader)
   const asked = objectsIn(objects).filter(({ path, size }) => listed.get(path) !== size)
-  const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
-  const options = {
-    concurrency: isRemote(base) ? REQUESTS_AT_ONCE : 1,
-    isStopped: () => false,
-    onAnswer: reader.beat,
-  }
-  await new Inquiry(reader, found, options).askAll(asked, async () => {})
+  const found = await askForAll(asked, reader, isRemote(base) ? REQUESTS_AT_ONCE : 1)
 
   const expected = members.values().reduce((sum, { length }) => sum + length, 0)
   const faults = faultsAmong(found.reads)

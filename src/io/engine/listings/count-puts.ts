@@ -4,8 +4,8 @@ import { isRemote } from '../../../shared/uri.ts'
 import { type Acknowledged, type OrphanLane, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { isPutFolder, putNames, shardFolders } from '../../../work/objects/collections.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
-import type { ScriptPuts } from '../../lanes/jobs.ts'
-import { Inquiry, type InquiryOptions, type Unlisted } from './inquiry.ts'
+import type { ScriptPuts, Unlisted } from '../../lanes/jobs.ts'
+import { askForAll } from './inquiry.ts'
 import { type ListAccess, openReader, pagesIn, type Reader, withProfile } from './listing.ts'
 import { RollCall } from './roll-call.ts'
 import { acknowledgedIn } from './script-call.ts'
@@ -48,16 +48,14 @@ export async function countPuts(
     }
   }
 
-  const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
-  const options = { concurrency: QUESTIONS_AT_ONCE, isStopped: () => false, onAnswer: reader.beat }
   const absent = call.unlisted().map((put) => puts.objectOf(put))
-  await new Inquiry(reader, found, options).askAll(absent, async () => {})
-  for (const script of scripts) found.unlisted += await countMissing(script, reader, options)
+  const found = await askForAll(absent, reader, QUESTIONS_AT_ONCE)
+  for (const script of scripts) found.unlisted += await countMissing(script, reader)
   return { ...found, listed: call.listed }
 }
 
 /** Returns how many of a script's successful puts neither a listing has, nor a request for their names finds. */
-async function countMissing(script: ScriptPuts, reader: Reader, options: InquiryOptions): Promise<number> {
+async function countMissing(script: ScriptPuts, reader: Reader): Promise<number> {
   const { tag, profile } = script
   const absent = new Map(acknowledgedIn(script).map((one) => [one.folder + one.path, one]))
   const starts = absent.values().map(({ folder, path }) => folder + path.slice(0, path.indexOf(tag)))
@@ -70,9 +68,8 @@ async function countMissing(script: ScriptPuts, reader: Reader, options: Inquiry
 
   // A script may put one name with several sizes, so only its existence is asked for.
   const unsized = { profile, size: 0, contents: null, mayBeDeleted: true }
-  const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
   const objects = absent.values().map(({ folder, path }) => ({ ...unsized, folders: [folder], path }))
-  await new Inquiry(reader, found, options).askAll(objects, async () => {})
+  const found = await askForAll(objects, reader, QUESTIONS_AT_ONCE)
   return absent.size - found.foundByName
 }
 

@@ -3,6 +3,7 @@
 import type { WrittenObject } from '../../../work/inventory/acknowledged.ts'
 import type { ReadBack } from '../../../work/results/put-check.ts'
 import { ContentPools } from '../../contents/content.ts'
+import type { Unlisted } from '../../lanes/jobs.ts'
 import { sleep } from '../../system/clock.ts'
 import type { Reader } from './listing.ts'
 import { ASKED_MAX, ask, UNREADABLE_MAX, WAITS_MS } from './read-back.ts'
@@ -12,17 +13,7 @@ const NAMES_AT_ONCE = 1000
 /** After this many missing objects, the others aren't asked for. */
 const MISSES_MAX = 1000
 
-/** What became of the puts that a listing has lacked. */
-export interface Unlisted {
-  /** The confirmed faults are added here. */
-  readonly reads: ReadBack[]
-  /** They exist. */
-  foundByName: number
-  /** They had to exist, and weren't found. */
-  unlisted: number
-}
-
-export interface InquiryOptions {
+interface InquiryOptions {
   readonly concurrency: number
   isStopped(): boolean
   onAnswer(): void
@@ -128,6 +119,18 @@ export class Inquiry {
     this.#options.onAnswer()
     return answer
   }
+}
+
+/** Asks for all these objects, with up to `concurrency` questions at a time, and returns what became of them. */
+export async function askForAll(
+  objects: Iterable<WrittenObject>,
+  reader: Reader,
+  concurrency: number,
+): Promise<Unlisted> {
+  const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
+  const options = { concurrency, isStopped: () => false, onAnswer: reader.beat }
+  await new Inquiry(reader, found, options).askAll(objects, async () => {})
+  return found
 }
 
 /** Tells whether an answer proves that its object exists. */

@@ -5,6 +5,7 @@ import { isRemote } from '../../../shared/uri.ts'
 import { patienceOf, type TimeLimits } from '../../../work/progress.ts'
 import type { Containment } from '../../../work/types.ts'
 import type { Listing } from '../../lanes/jobs.ts'
+import { isMissing } from '../../lanes/lane.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { ListedPage } from '../../stores/http/listing.ts'
 import { Persistence } from '../../stores/http/persistence.ts'
@@ -112,14 +113,10 @@ export async function* pagesIn(folder: string, reader: Reader, wanted: Wanted = 
       }
     }
   } catch (error) {
-    if (isGone(error)) return
+    if (isMissing(error)) return
     if (error instanceof IoError) error.message = describeOpError('list', folder, error)
     throw error
   }
-}
-
-function isGone(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'NOT_FOUND')
 }
 
 /** Calls `act` for each item, and yields to the event loop after every `atOnce` items, so that the agent can answer other peers. */

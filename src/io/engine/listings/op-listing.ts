@@ -66,7 +66,8 @@ export interface Listed {
   readonly wrongSizes: WrittenObject[]
 }
 
-interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings' | 'absent' | 'wrongSizes'> {
+/** A job with what its listings have shown so far. */
+interface Lister extends ListJob, Listed {
   readonly reader: Reader
 }
 
@@ -194,21 +195,20 @@ export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): 
   const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
   const deletes = deletesIn(task.job)
   const listed: Listed = { listings: [], haveMatches: [], warnings: [], absent: [], deletes, wrongSizes: [], objects }
-  const { warnings, absent, wrongSizes } = listed
-  const lister = { ...task.job, reader, objects, warnings, absent, wrongSizes }
+  const lister = { ...task.job, ...listed, reader }
 
   for (const wanted of task.job.toList) {
     const all = matchesFor(wanted, lister)
     listed.haveMatches.push(all.listing.count > 0)
 
     const share = all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister)
-    listed.listings.push(isOwnOp(wanted.op, task.job.context) ? checked(share, wanted, lister) : share)
+    listed.listings.push(isOwnOp(wanted.op, task.job.context) ? withPutsChecked(share, wanted, lister) : share)
   }
   return listed
 }
 
 /** Warns if the listing lacks what the plan has written, and adds what the plan knows about its puts to this agent's share. */
-function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
+function withPutsChecked(share: Listing, wanted: ToList, lister: Lister): Listing {
   const { work, objects, warnings, startsTogether } = lister
   const { op } = wanted
   const all = objects.get(listingKey(wanted, work))

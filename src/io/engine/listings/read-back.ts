@@ -36,6 +36,10 @@ export interface Question {
   readonly reads: 'size' | 'sample' | 'whole'
 }
 
+export function questionsAbout(objects: readonly WrittenObject[], reads: Question['reads']): Question[] {
+  return objects.map((object) => ({ object, reads }))
+}
+
 /**
  * Asks for the objects one after another, and for the missing and wrong ones again after some waits. Returns an outcome for each one
  * that it has asked for. An error of the storage only makes an object `unreadable`.
@@ -55,30 +59,24 @@ export async function readBackListed(all: Acknowledged, access: ListAccess): Pro
   const lane = all.lanes.at(-1)
   if (lane === undefined) return []
 
-  const {
-    folders: [folder = ''],
-    path,
-    profile,
-  } = puts.objectOf({ lane, number: lane.end - 1 })
+  const { folders, path, profile } = puts.objectOf({ lane, number: lane.end - 1 })
   const start = path.slice(0, path.indexOf(puts.agentTag) + puts.agentTag.length)
   using reader = await openReader(access)
   const objects: WrittenObject[] = []
   let pages = 0
-  for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start })) {
+  for await (const { names } of pagesIn(folders[0] ?? '', withProfile(reader, profile), { start })) {
     const own = names.flatMap((name) => puts.find(name) ?? []).slice(0, SAMPLED - objects.length)
     objects.push(...own.map((put) => puts.objectOf(put)))
     if (objects.length === SAMPLED || ++pages === PAGES_MAX) break
   }
-  return await confirm(
-    objects.map((object) => ({ object, reads: 'sample' })),
-    reader,
-  )
+  return await confirm(questionsAbout(objects, 'sample'), reader)
 }
 
 async function confirm(questions: readonly Question[], reader: Reader, signal?: AbortSignal): Promise<ReadBack[]> {
   const pools = new ContentPools()
   const answers = new Map<Question, ReadBack>()
-  let [bytes, unreadable] = [0, 0]
+  let bytes = 0
+  let unreadable = 0
 
   for (const question of questions) {
     if (unreadable >= UNREADABLE_MAX) break
@@ -123,8 +121,7 @@ async function askThrough(folder: string, question: Question, reader: Reader, po
   const { path, profile, size, contents, mayBeDeleted } = question.object
   const uri = folder + path
   const op = new Operation()
-  const cut = path.lastIndexOf('/') + 1
-  op.ref.name(path.slice(0, cut), path.slice(cut))
+  op.ref.path(path)
   op.ref.size = size
 
   try {

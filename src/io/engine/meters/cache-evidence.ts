@@ -8,7 +8,7 @@ import { withSoFar } from '../../../work/results/editions.ts'
 import { REACHED_MIN } from '../../../work/results/evidence.ts'
 import type { CacheEvidence, Run, RunOptions, StageResult } from '../../../work/types.ts'
 import { type Mount, mountOf } from '../../stores/mounts.ts'
-import { untilAnswering } from '../../system/answering.ts'
+import { isAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
 import { withAmendedEditions } from '../running/editor.ts'
 import type { MissingMounts } from '../targets/missing-mounts.ts'
@@ -81,15 +81,10 @@ export async function armCacheEvidence(
   path: LoadPath,
   mounts: MissingMounts,
 ): Promise<(options: RunOptions, load: Run) => Promise<StageResult>> {
-  const isAnswering = await untilAnswering(path.uris, SEARCH_MS).then(
-    () => true,
-    () => false,
-  )
-  if (!isAnswering) return (options, load) => load(options)
-  const [evidence, devices] = [
-    watchCacheEvidence(path, mounts),
-    devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? [])),
-  ]
+  if (!(await isAnswering(path.uris, SEARCH_MS))) return (options, load) => load(options)
+
+  const evidence = watchCacheEvidence(path, mounts)
+  const devices = devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? []))
   return async (options, load) => {
     const traffic = measureTraffic(devices)
     const result = await load(withAmendedEditions(options, (soFar) => evidence.soFar({ ...soFar, ...traffic() })))

@@ -1,5 +1,6 @@
 /** Measures operations that run on the main thread, with the counters that lanes use. */
 
+import { IoError } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { resolveWithoutServers } from '../../../shared/system/paths.ts'
 import { OPS } from '../../../work/operations.ts'
@@ -7,6 +8,7 @@ import type { AgentCause } from '../../../work/results/causes.ts'
 import { editionBits, withSoFar } from '../../../work/results/editions.ts'
 import { coarsenedShare } from '../../../work/results/histogram.ts'
 import type { Activity } from '../../../work/results/pauses.ts'
+import { failResult } from '../../../work/results/result.ts'
 import { HUNG_MS_MIN, PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { StageResult } from '../../../work/types.ts'
 import { HEAD, newBoard, newCounts, openBoard, Recorder } from '../../lanes/counters/board.ts'
@@ -251,4 +253,10 @@ export class CallMeter {
       stats: withWaiting(collectStats([this.#board], bits), this.#waiting()).map(renamed),
     }
   }
+}
+
+/** Fails the result of a stage that tests nothing without writes, and says why they have failed. */
+export function failForNoWrite(result: StageResult): StageResult {
+  const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
+  return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
 }

@@ -29,15 +29,7 @@ export interface Totals {
 
 /** Adds up the operations, bytes and errors of these lanes, without the warm-up. */
 export function totalsOf(boards: readonly Board[]): Totals {
-  let [ops, bytes, errors] = [0, 0, 0]
-  for (const { sums } of boards) {
-    for (let at = 0; at < sums.length; at += SUM.LENGTH) {
-      ops += sums[at] ?? 0
-      bytes += sums[at + SUM.BYTES] ?? 0
-      errors += sums[at + SUM.ERRORS] ?? 0
-    }
-  }
-  return { ops, bytes, errors }
+  return { ops: slotSum(boards, SUM.COUNT), bytes: slotSum(boards, SUM.BYTES), errors: slotSum(boards, SUM.ERRORS) }
 }
 
 /** Adds up one counter over the boards of all lanes. `position`: one of HEAD. */
@@ -88,17 +80,17 @@ export function busyNs(boards: readonly Board[]): number {
 export function measuredSeconds(boards: readonly Board[], durationMs: number | null = null): number {
   const endedAt = Math.max(0, ...boards.map(({ head }) => head[HEAD.ENDED_AT] ?? 0))
   const began = boards.filter(({ head }) => (head[HEAD.MEASURED_AT] ?? 0) > 0)
-  let total = 0
-  for (const { head } of began) {
-    const until = head[HEAD.MEASURED_UNTIL] || endedAt
-    total += Math.max(0, until - (head[HEAD.MEASURED_AT] ?? 0))
-  }
   if (began.length === 0) return 0
+
+  const totalMs = sum(began, ({ head }) =>
+    Math.max(0, (head[HEAD.MEASURED_UNTIL] || endedAt) - (head[HEAD.MEASURED_AT] ?? 0)),
+  )
   const { ops, errors } = totalsOf(boards)
   const late = headSum(boards, HEAD.LATE_SHARE)
   const growth = late === 0 ? 1 : (ops + errors) / (ops + errors - late)
-  const measuredAt = began.reduce((sum, { head }) => sum + (head[HEAD.MEASURED_AT] ?? 0), 0) / began.length
-  return Math.max((growth * total) / began.length, provenMs(boards, durationMs, endedAt - measuredAt)) / 1000
+
+  const measuredAt = headSum(began, HEAD.MEASURED_AT) / began.length
+  return Math.max((growth * totalMs) / began.length, provenMs(boards, durationMs, endedAt - measuredAt)) / 1000
 }
 
 /**
@@ -119,23 +111,7 @@ export function workedSeconds(boards: readonly Board[], at: number): number {
 }
 
 /** How busy the lanes were during `seconds` of measured time. */
-export function laneUsageOf(
-  boards: readonly Board[],
-  seconds: number,
-): Pick<
-  Measuring,
-  | 'lanes'
-  | 'busyShare'
-  | 'turnShare'
-  | 'syncMs'
-  | 'openingMs'
-  | 'laneOpsMin'
-  | 'laneOpsMax'
-  | 'lagMs'
-  | 'timedOut'
-  | 'hungMs'
-  | 'firstDone'
-> {
+export function laneUsageOf(boards: readonly Board[], seconds: number) {
   const total = seconds * boards.length
   const idle = Math.min(total, headSum(boards, HEAD.IDLE_MS) / 1000)
   const syncMs = headSum(boards, HEAD.SYNC_MS)
@@ -158,11 +134,8 @@ export function laneUsageOf(
     lagMs: Math.max(0, ...boards.map(({ head }) => head[HEAD.LAG_MS] ?? 0)),
     timedOut: headSum(boards, HEAD.TIMED_OUT),
     ...(hungMs > 0 ? { hungMs } : {}),
-    firstDone: {
-      ops: firstDone.reduce((sum, one) => sum + one.ops, 0),
-      bytes: firstDone.reduce((sum, one) => sum + one.bytes, 0),
-    },
-  }
+    firstDone: { ops: sum(firstDone, ({ ops }) => ops), bytes: sum(firstDone, ({ bytes }) => bytes) },
+  } satisfies Partial<Measuring>
 }
 
 /** Returns the distribution of the latencies so far for each operation, without the warm-up. */
@@ -209,11 +182,7 @@ export function slotsUsed(boards: readonly Board[]): number {
 export function collectStats(boards: readonly Board[], bits = 0): OpStats[] {
   const stats: OpStats[] = []
   for (const [row, { op, name, load }] of (boards[0]?.rows ?? []).entries()) {
-    const named = {
-      op: OPS[op] ?? 'get',
-      ...(name !== undefined && { job: name }),
-      ...(load !== undefined && { load }),
-    }
+    const named = firstBucketOf(OPS[op] ?? 'get', load, name)
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       const collected = collectOne(boards, row * BUCKETS + bucket)
       if (collected === null) continue
@@ -248,32 +217,34 @@ export function inFlightOf(waiting: readonly Waiting[]): NonNullable<SoFar['inFl
  * row joins the row of its kind of operation if there is just one, and otherwise the first size bucket, because its size is unknown.
  */
 export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting[]): OpStats[] {
-  const added = [...Map.groupBy(waiting, ({ op, row, load }) => row ?? `${op} ${load}`).values()].map(
-    (all): OpStats => {
-      const { op, row: chosen, load } = all[0] as Waiting
-      const [first, second] = stats.filter((one) => one.op === op && one.load === load)
-      const only = second === undefined ? first : undefined
-      const row = chosen ??
-        only ?? { op, ...(load !== undefined && { load }), bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
-      const totalNs = Math.round(all.reduce((sum, { ms }) => sum + ms * 1e6, 0))
-      const histogram = encodeHistogram(
-        countsOf(
-          all.map(({ ms }) => [ms * 1e6, 1]),
-          scratchCounts(),
-        ),
-      )
-      return { ...row, count: 0, bytes: 0, errors: 0, unanswered: all.length, totalNs, histogram }
-    },
-  )
+  const byRow = Map.groupBy(waiting, ({ op, row, load }) => row ?? `${op} ${load}`)
+  const added = [...byRow.values()].map((all) => {
+    const { op, row, load } = all[0] as Waiting
+    const ofOp = stats.filter((one) => one.op === op && one.load === load)
+    const waits = all.map(({ ms }) => [ms * 1e6, 1] as const)
+    return unansweredRow(row ?? (ofOp.length === 1 ? ofOp[0] : undefined) ?? firstBucketOf(op, load), waits)
+  })
   return mergeStats([stats, added])
 }
 
-function collectOne(
-  boards: readonly Board[],
-  key: number,
-):
-  | (Pick<OpStats, 'count' | 'bytes' | 'errors' | 'unanswered' | 'totalNs'> & { pairs: number[]; names: number })
-  | null {
+type RowName = Pick<OpStats, 'op' | 'job' | 'load' | 'bucket' | 'bucketIndex'>
+
+/** Names a row's first size bucket, which also takes the operations whose size nobody knows. */
+export function firstBucketOf(op: OpStats['op'], load: string | undefined, job?: string): RowName {
+  const names = { op, ...(job !== undefined && { job }), ...(load !== undefined && { load }) }
+  return { ...names, bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
+}
+
+/** Returns statistics that only have unanswered operations, to be merged into `row`. Their waits count as latencies. */
+export function unansweredRow(row: RowName, waits: readonly (readonly [ns: number, count: number])[]): OpStats {
+  const unanswered = sum(waits, ([, count]) => count)
+  const totalNs = Math.round(sum(waits, ([ns, count]) => ns * count))
+  const histogram = encodeHistogram(countsOf(waits, scratchCounts()))
+  return { ...row, count: 0, bytes: 0, errors: 0, unanswered, totalNs, histogram }
+}
+
+/** Adds up one size bucket of one row over all lanes. Null if no lane has counted anything there. */
+function collectOne(boards: readonly Board[], key: number) {
   let [bytes, errors, unanswered, totalNs] = [0, 0, 0, 0]
   let names = 0
   if (boards.every(({ slotOf }) => slotOf[key] === 0)) return null

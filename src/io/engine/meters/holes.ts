@@ -3,9 +3,8 @@
 import { constants } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { PAGE_BYTES } from '../../../work/limits.ts'
+import { pageAligned } from '../../system/direct-io.ts'
 import { ownReadBytes } from './traffic.ts'
-
-declare const WebAssembly: { readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer } }
 
 /** Blocks that are looked at in each file, evenly spread. */
 const BLOCKS = 8
@@ -38,8 +37,8 @@ async function isSparse(file: string, isOnDisk: boolean): Promise<boolean> {
     return buffer.every((byte) => byte === 0)
   })
   if (zeros.length < HOLES_MIN || hasFewBlocks) return zeros.length >= HOLES_MIN
-  // Zeros that were written come from the device. Direct I/O needs aligned memory, and that of WebAssembly is.
-  const page = new Uint8Array(new WebAssembly.Memory({ initial: 1 }).buffer, 0, PAGE_BYTES)
+  // Zeros that were written come from the device.
+  const page = pageAligned(PAGE_BYTES)
   const holes = await blocksOf(file, constants.O_DIRECT, zeros, async (handle, offset) => {
     const before = ownReadBytes()
     await handle.read(page, 0, PAGE_BYTES, offset)

@@ -49,10 +49,10 @@ export class StageMeter {
   readonly #failuresByOp = new Map<string, FailureLog>()
   /** Has the requests that were throttled and retried. */
   readonly #throttled = new FailureLog()
-  readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
+  readonly #timers = new Set<NodeJS.Timeout>()
   #startAt = 0
   /** The CPU time of the load, if lanes worked on after it. */
-  #atEnd: StageResult['cpu'] | null = null
+  #cpuOfLoad: StageResult['cpu'] | null = null
   #reported = { seconds: 0, ops: 0, bytes: 0 }
   #stalls = new StallMeter(0)
   #pauses = new PauseDetector(0, READING_MS)
@@ -64,45 +64,63 @@ export class StageMeter {
   }
 
   /** Watches from `startAt` (the engine's clock, ms) until `finish`. */
-  start(startAt: number, { onProgress, progressIntervalMs = PROGRESS_INTERVAL_MS, onSample }: Reporting): void {
-    const { activity } = this.#options
+  start(startAt: number, reporting: Reporting): void {
     this.#startAt = startAt
-    if (onSample !== undefined) this.#perf.keepAll(onSample)
     this.#stalls = new StallMeter(startAt)
     this.#pauses = new PauseDetector(startAt, READING_MS)
+    if (reporting.onSample !== undefined) this.#perf.keepAll(reporting.onSample)
+
     const waitMs = startAt - 1000 * this.#host.latest.atSeconds
-    this.callAt(waitMs > QUIET_AFTER_START_MS ? startAt + QUIET_AFTER_START_MS : null, () => {
-      this.#perf.skipWait()
-      return null
-    })
-    let sampleAt = startAt + this.#perf.next(0) * 1000
-    this.callAt(sampleAt, (at) => {
+    if (waitMs > QUIET_AFTER_START_MS) this.callAt(startAt + QUIET_AFTER_START_MS, () => this.#perf.skipWait())
+    this.#keepSampling(startAt + this.#perf.next(0) * 1000)
+    this.#keepReading(reporting)
+  }
+
+  /** Calls `act` at a time, unless the meter is stopped before. `act` gets the actual time. */
+  callAt(at: number, act: (at: number) => void): void {
+    const fire = (): void => {
+      this.#timers.delete(timer)
+      act(now())
+    }
+    // Runtimes warn about negative timeouts.
+    const timer = setTimeout(fire, Math.max(0, at - now()))
+    this.#timers.add(timer)
+  }
+
+  #keepSampling(dueAt: number): void {
+    this.callAt(dueAt, (at) => {
       // Timers may fire a little early. If this thread was stalled, take one long sample instead of several wrong ones.
-      if (at < sampleAt) return sampleAt
-      if (this.#isOnlyRepeating) return null
-      this.#perf.tick((at - startAt) / 1000)
-      sampleAt = startAt + this.#perf.next((at - startAt) / 1000) * 1000
-      return sampleAt
+      if (at < dueAt) return this.#keepSampling(dueAt)
+      if (this.#isOnlyRepeating) return
+
+      const second = (at - this.#startAt) / 1000
+      this.#perf.tick(second)
+      this.#keepSampling(this.#startAt + this.#perf.next(second) * 1000)
     })
-    // One timer serves all: waking this thread costs more than a reading.
-    let reportAt = startAt + PROGRESS_INTERVAL_MS
-    const usualMs = activity === null ? PROGRESS_INTERVAL_MS : READING_MS
-    this.callAt(startAt + usualMs, (at) => {
+  }
+
+  /** Looks for pauses, and reports progress. One timer serves both: waking this thread costs more than a reading. */
+  #keepReading({ onProgress, progressIntervalMs = PROGRESS_INTERVAL_MS }: Reporting): void {
+    const usualMs = this.#options.activity === null ? PROGRESS_INTERVAL_MS : READING_MS
+    let reportAt = this.#startAt + PROGRESS_INTERVAL_MS
+
+    const look = (at: number): void => {
       if (this.#isOnlyRepeating) {
-        this.#atEnd ??= this.#readLast()
+        this.#cpuOfLoad ??= this.#readLast()
         // The others wait for an agent as long as it reports.
         this.#report(at, onProgress)
-        return at + progressIntervalMs
+        return this.callAt(at + progressIntervalMs, look)
       }
-      this.#stalls.tick(at)
+
       this.#read(at)
       if (at > reportAt - CLOSE_READING_MS / 2) {
         this.#report(at, onProgress)
         // At whole seconds, a report has the same row as the log.
         reportAt = this.#next(at, progressIntervalMs)
       }
-      return this.#next(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs)
-    })
+      this.callAt(this.#next(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs), look)
+    }
+    this.callAt(this.#startAt + usualMs, look)
   }
 
   /** The load is over, and lanes repeat failed operations. That time is in no figure. */
@@ -113,12 +131,12 @@ export class StageMeter {
   }
 
   #readLast(): StageResult['cpu'] {
-    this.#stalls.tick(now())
     this.#read(now())
     return this.#cpu()
   }
 
   #read(at: number): void {
+    this.#stalls.tick(at)
     this.#throttled.read(at - this.#startAt, [{ succeeded: 0, failed: headSum(this.#options.boards, HEAD.THROTTLED) }])
     const activities = this.#options.activity?.()
     if (activities === undefined) return
@@ -129,25 +147,19 @@ export class StageMeter {
     }
   }
 
-  /** The next multiple of `ms` after the start, at least half of it away. Lanes update their counters just before: see lanes/counters/beats.ts. */
+  /** The next multiple of `ms` after the start, at least half of it away. Lanes update their counters just before: see lanes/counters/news.ts. */
   #next(at: number, ms: number): number {
     return this.#startAt + (Math.round((at - this.#startAt) / ms) + 1) * ms
   }
 
-  /** Calls `act` at a time, and again at each time that it returns, until it returns null or the stage ends. */
-  callAt(at: number | null, act: (at: number) => number | null): void {
-    // Runtimes warn about negative timeouts.
-    if (at !== null)
-      this.#timers.set(
-        act,
-        setTimeout(() => this.callAt(act(now()), act), Math.max(0, at - now())),
-      )
-  }
-
   #report(at: number, onProgress: RunOptions['onProgress']): void {
     const { boards, errors, done } = this.#options
-    const [measured, warm, last] = [totalsOf(boards), warmupOf(boards), this.#reported]
-    const [seconds, ops, bytes] = [(at - this.#startAt) / 1000, measured.ops + warm.ops, measured.bytes + warm.bytes]
+    const measured = totalsOf(boards)
+    const warm = warmupOf(boards)
+    const last = this.#reported
+    const seconds = (at - this.#startAt) / 1000
+    const ops = measured.ops + warm.ops
+    const bytes = measured.bytes + warm.bytes
     const listed = this.#options.listed?.() ?? 0
     this.#reported = { seconds, ops, bytes }
     const unfinishedBytes = unfinishedBytesOf(boards)
@@ -173,13 +185,13 @@ export class StageMeter {
   }
 
   stop(): void {
-    for (const timer of this.#timers.values()) clearTimeout(timer)
+    for (const timer of this.#timers) clearTimeout(timer)
   }
 
   /** Stops watching, and adds what it has seen to the result. `build` may take a while, so it is only called then. */
   finish(build: () => StageResult): StageResult {
     this.stop()
-    const cpu = this.#atEnd ?? this.#readLast()
+    const cpu = this.#cpuOfLoad ?? this.#readLast()
     const built = build()
     return this.#withSeen({ ...built, cpu, perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000) })
   }
@@ -191,7 +203,7 @@ export class StageMeter {
     const waits = (this.#options.activity?.() ?? []).map(({ oldestAt }) => at - (oldestAt || at))
     const waitingMs = Math.round(Math.max(this.#pauses.gapMs, ...waits))
 
-    return withSoFar(this.#withSeen({ ...built, cpu: this.#atEnd ?? this.#cpu(), perf }), { waitingMs })
+    return withSoFar(this.#withSeen({ ...built, cpu: this.#cpuOfLoad ?? this.#cpu(), perf }), { waitingMs })
   }
 
   #withSeen(built: StageResult): StageResult {

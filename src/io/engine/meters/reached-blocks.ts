@@ -7,7 +7,7 @@ import type { Share } from '../../../work/objects/shares.ts'
 import type { Reached } from '../../../work/results/result-schema.ts'
 import type { ExecuteWork, StageResult, WorkloadOp } from '../../../work/types.ts'
 import { type LaneProgress, progressOf } from '../../lanes/counters/write-progress.ts'
-import type { Job } from '../../lanes/jobs.ts'
+import type { Job, LoadObjects } from '../../lanes/jobs.ts'
 import { regionOf } from '../../lanes/load/load.ts'
 import { describeWorkload } from '../../lanes/load/workload-load.ts'
 
@@ -25,7 +25,7 @@ export interface WriteLayout {
  * Returns, for each op of a workload whose written blocks are tracked, how its running block numbers map to prepared files or a raw device,
  * and which of those blocks are this agent's. With many files of different sizes it takes a while.
  */
-export function writeLayouts(job: Pick<Job, 'context' | 'sources' | 'listings'>, work: ExecuteWork): WriteLayout[] {
+export function writeLayouts(job: LoadObjects, work: ExecuteWork): WriteLayout[] {
   return describeWorkload({ ...job, lanes: 1 }, work).flatMap((described, entry) => {
     const source = job.sources[entry]
     if (source?.kind !== 'objects' || !leavesTrail(described.spec, work)) return []

@@ -4,10 +4,8 @@
  */
 
 import { isWorkload } from '../../../work/lanes/lane-plan.ts'
-import { BUCKET_LABELS } from '../../../work/objects/sizes.ts'
 import { OPS } from '../../../work/operations.ts'
 import { mix32 } from '../../../work/random.ts'
-import { countsOf, encodeHistogram } from '../../../work/results/histogram.ts'
 import { mergeStats, timedIn } from '../../../work/results/stats.ts'
 import type { OpStats, WorkloadOp } from '../../../work/types.ts'
 import { takenBy } from '../../lanes/counters/allowances.ts'
@@ -16,7 +14,7 @@ import type { LaneAssignment, LogPart } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
 import { BACKLOG_STEPS, type Due, Schedule } from '../../system/schedule.ts'
-import { totalsOf, warmupOf } from './gauge.ts'
+import { firstBucketOf, totalsOf, unansweredRow, warmupOf } from './gauge.ts'
 
 type Lanes = Pick<Launched, 'job' | 'assignments' | 'boards'>
 type WeightedOp = Pick<WorkloadOp, 'op' | 'name' | 'weight' | 'batch'>
@@ -137,18 +135,8 @@ export function withUnsent(stats: readonly OpStats[], unsent: readonly Unsent[])
     const [usual] = stats
       .filter((one) => one.op === op && one.job === name && one.load === load)
       .sort((a, b) => timedIn(b) - timedIn(a))
-    const row = usual ?? {
-      op,
-      ...(name !== undefined && { job: name }),
-      ...(load !== undefined && { load }),
-      bucket: BUCKET_LABELS[0] ?? '',
-      bucketIndex: 0,
-    }
-
     const waits = due.map(([dueMs, count]) => [Math.max(0, untilMs - dueMs) * 1e6, count * batch] as const)
-    const totalNs = Math.round(waits.reduce((sum, [ns, count]) => sum + ns * count, 0))
-    const histogram = encodeHistogram(countsOf(waits))
-    return [{ ...row, count: 0, bytes: 0, errors: 0, unanswered: batch * countOf(due), totalNs, histogram }]
+    return [unansweredRow(usual ?? firstBucketOf(op, load, name), waits)]
   })
   return mergeStats([stats, added])
 }

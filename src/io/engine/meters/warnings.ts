@@ -114,13 +114,8 @@ export function pacedGroups({ job: { work, context }, boards, assignments }: Lau
   return [...Map.groupBy(paced, ({ schedule }) => schedule).values()].map((own) => {
     const { throughput, opsPerSecond = null } = groups.find(({ ops }) => ops[0] === own[0]?.ops[0])?.rate ?? {}
     const isNeighbour = isWorkload(work) && work.ops[own[0]?.ops[0] ?? -1]?.isNeighbour === true
-    return {
-      assignments: own,
-      boards: own.flatMap(({ index }) => boards[index] ?? []),
-      opsPerSecond,
-      throughput,
-      isNeighbour,
-    }
+    const ownBoards = own.flatMap(({ index }) => boards[index] ?? [])
+    return { assignments: own, boards: ownBoards, opsPerSecond, throughput, isNeighbour }
   })
 }
 

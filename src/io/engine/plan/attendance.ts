@@ -1,34 +1,26 @@
-/** Records which agents have taken part in each stage. */
+/** Records which agents began each stage, and which of them finished it. */
 
 import type { StageContext } from '../../../work/types.ts'
 
-/** Records which agents began each stage, and which of them finished it. */
 export class Attendance {
-  /** Members of each stage, by sequence. */
-  readonly #members = new Map<number, readonly string[]>()
-  /** Members of each stage that had finished the one before, by sequence. */
-  readonly #finished = new Map<number, readonly string[]>()
-  readonly #incarnations = new Map<number, StageContext['incarnations']>()
+  /** By sequence. */
+  readonly #members = new Map<number, Required<Pick<StageContext, 'agents' | 'unfinished' | 'incarnations'>>>()
 
   /**
    * Records the members of a stage. Call it whenever a stage is armed. A stage is armed again if its members change; then the last call
    * counts.
    */
-  enter({ sequence, agents, unfinished = [], incarnations }: StageContext): void {
-    this.#incarnations.set(sequence, incarnations)
-    this.#members.set(sequence, agents)
-    this.#finished.set(
-      sequence,
-      agents.filter((agent) => !unfinished.includes(agent)),
-    )
+  enter({ sequence, agents, unfinished = [], incarnations = {} }: StageContext): void {
+    this.#members.set(sequence, { agents, unfinished, incarnations })
   }
 
   /** The agents that began a stage, and those that had finished it when the next one began. A new process may have done nothing in it. */
   membersOf(sequence: number): { readonly began: readonly string[]; readonly finished: readonly string[] } {
-    const [before, after] = [this.#incarnations.get(sequence), this.#incarnations.get(sequence + 1)]
-    const finished = this.#finished
-      .get(sequence + 1)
-      ?.filter((agent) => (before?.[agent] ?? 0) === (after?.[agent] ?? 0))
-    return { began: this.#members.get(sequence) ?? [], finished: finished ?? [] }
+    const stage = this.#members.get(sequence)
+    const next = this.#members.get(sequence + 1)
+    const isSameProcess = (agent: string): boolean =>
+      (stage?.incarnations[agent] ?? 0) === (next?.incarnations[agent] ?? 0)
+    const finished = next?.agents.filter((agent) => !next.unfinished.includes(agent) && isSameProcess(agent))
+    return { began: stage?.agents ?? [], finished: finished ?? [] }
   }
 }

@@ -1,11 +1,11 @@
 /** Gives workloads their listings. It keeps those that later stages need, until a stage or a command may have changed their place. */
 
 import { orElse } from '../../../shared/io-errors.ts'
-import { type Changes, mayAffect } from '../../../work/inventory/changes.ts'
+import { mayAffect } from '../../../work/inventory/changes.ts'
+import type { Effects } from '../../../work/inventory/effects.ts'
 import { rivalsOf } from '../../../work/inventory/listed-shares.ts'
 import { mayNeedListing } from '../../../work/inventory/outlook.ts'
-import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
-import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
+import { isOwnOp, type LaneWork } from '../../../work/lanes/lane-plan.ts'
 import { KEPT_LISTINGS_BYTES } from '../../../work/limits.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
@@ -35,7 +35,6 @@ export interface Surroundings {
 export interface Course extends Surroundings {
   /** The work of each sequence from 1 on. */
   readonly stages: readonly StageWork[]
-  changesOf(work: StageWork): Changes
 }
 
 interface Host extends Threads {
@@ -43,6 +42,7 @@ interface Host extends Threads {
   readonly attendance: Attendance
   readonly lease: Lease
   readonly places: ReadonlyMap<string, string>
+  effectsOf(work: StageWork): Effects
 }
 
 interface Kept {
@@ -177,12 +177,12 @@ export class KeptListings {
     resolve: (uri: string) => string | undefined,
   ): boolean {
     if (this.#course === null) return true
-    const { stages, commandsIn, targets, changesOf } = this.#course
+    const { stages, commandsIn, targets } = this.#course
     if (commandsIn.some((sequence) => first <= sequence && sequence < end)) return true
 
     const patterns = patternsOf(path)
     return stages.slice(first - 1, end - 1).some((work) => {
-      const changes = changesOf(work)
+      const { changes } = this.#host.effectsOf(work)
       return changes?.some((folder) => patterns.some((one) => mayAffect(folder, one, targets, resolve))) ?? true
     })
   }
@@ -220,11 +220,8 @@ export class KeptListings {
   }
 
   #needsAfter(key: string, sequence: number): Need[] {
-    return (
-      this.#allNeeds()
-        .get(key)
-        ?.filter((need) => need.sequence > sequence) ?? []
-    )
+    const needs = this.#allNeeds().get(key) ?? []
+    return needs.filter((need) => need.sequence > sequence)
   }
 
   #allNeeds(): ReadonlyMap<string, readonly Need[]> {
@@ -257,15 +254,9 @@ export function watchListing(
   const counters = new Float64Array(new SharedArrayBuffer(8 * COUNTER.LENGTH))
   const limits = limitsOfUnmeasuredWork(work)
   const progress = (): number => counters[COUNTER.BEATS] as number
+  const times = { ms: patienceOf(work).silenceMs, stillMs: patienceOf(limits).silenceMs }
   return {
-    watched: {
-      what: 'The listing',
-      uris: folders,
-      ms: patienceOf(work).silenceMs,
-      stillMs: patienceOf(limits).silenceMs,
-      progress,
-      signal,
-    },
+    watched: { what: 'The listing', uris: folders, ...times, progress, signal },
     access: { containment, remote, limits, counters, lease: lease?.end },
   }
 }

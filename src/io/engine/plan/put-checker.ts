@@ -21,11 +21,11 @@ import type { Launched } from '../../lanes/launched.ts'
 import { profileOfLane } from '../../lanes/tenants.ts'
 import { type RemoteSettings, settingsFor } from '../../stores/remote.ts'
 import type { CountedPuts, Maker } from '../listings/count-puts.ts'
-import { type Question, SAMPLED } from '../listings/read-back.ts'
+import { type Question, questionsAbout, SAMPLED } from '../listings/read-back.ts'
 import { inThread } from '../tasks/run-task.ts'
 import { watchListing } from './kept-listings.ts'
 import { Lifetimes } from './lifetimes.ts'
-import type { KindState, PlanRuntime } from './runtime.ts'
+import type { PlanRuntime } from './runtime.ts'
 
 /** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
 const LANES_MAX = 8192
@@ -52,7 +52,7 @@ interface Counts extends Omit<CountedPuts, 'reads'> {
 type Place = Pick<Question['object'], 'folders' | 'profile'>
 
 /** One for each plan: see `PlanRuntime.stateOf`. Its memory is bounded, however much and in however many stages the plan puts. */
-export class PutChecker implements KindState {
+export class PutChecker {
   readonly lifetimes: Lifetimes
   readonly #runtime: PlanRuntime
   #lanes: LanePuts[] = []
@@ -101,15 +101,8 @@ export class PutChecker implements KindState {
 
         const lane = assignment.index * work.ops.length + position
         const profile = profileOfLane(job, assignment, op.uris[0] ?? '')
-        this.#lanes.push({
-          op,
-          sequence: context.sequence,
-          lane,
-          tag: laneTag(context, lane),
-          profile,
-          hasMoved,
-          ...numbers,
-        })
+        const tag = laneTag(context, lane)
+        this.#lanes.push({ op, sequence: context.sequence, lane, tag, profile, hasMoved, ...numbers })
       }
     }
     if (this.#lanes.length > LANES_MAX) this.#unnamedIn = context.sequence
@@ -257,11 +250,6 @@ export class PutChecker implements KindState {
     }
     return settings.length === 0 ? null : settings.flat()
   }
-
-  async close(): Promise<void> {
-    this.#lanes = []
-    this.#scripts = []
-  }
 }
 
 /** Returns what an agent asks about its puts before they are deleted. The number of questions doesn't grow with the puts. */
@@ -269,10 +257,7 @@ export function sampleOf(puts: OwnPuts): Question[] {
   const read = puts.sample(SAMPLED)
   const paths = new Set(read.map(({ path }) => path))
   const sized = puts.sample(SIZED_FILES).filter(({ folders, path }) => !folders.some(isRemote) && !paths.has(path))
-  return [
-    ...read.map((object): Question => ({ object, reads: 'sample' })),
-    ...sized.map((object): Question => ({ object, reads: 'size' })),
-  ]
+  return [...questionsAbout(read, 'sample'), ...questionsAbout(sized, 'size')]
 }
 
 function placesIn(lanes: readonly Maker[]): Place[] {

@@ -2,11 +2,11 @@
 
 import { orElse } from '../../../shared/io-errors.ts'
 import type { Topic } from '../../../work/channel/topic.ts'
-import type { Changes } from '../../../work/inventory/changes.ts'
 import type { Effects } from '../../../work/inventory/effects.ts'
 import type { Need } from '../../../work/inventory/interruption.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { effectsOf } from '../../../work/kinds/effects.ts'
+import { placesOf } from '../../../work/objects/glob.ts'
 import { type Claim, type Owners, Ownership } from '../../../work/objects/ownership.ts'
 import type { Removed } from '../../../work/results/result.ts'
 import type {
@@ -28,7 +28,6 @@ import { Handover } from '../channel/handover.ts'
 import { watchResultFolders } from '../meters/devices.ts'
 import type { Gate } from '../running/gate.ts'
 import { Markers } from '../same-storage/markers.ts'
-import { targetsOfGroups } from '../targets/group-targets.ts'
 import { KnownMounts } from '../targets/known-mounts.ts'
 import type { LockRules } from '../targets/lock-rules.ts'
 import { Locks } from '../targets/locks.ts'
@@ -172,7 +171,6 @@ export class PlanRuntime {
   /** They stand in for the targets of a plan that names none. */
   readonly targetsOfGroups: readonly string[]
   readonly opLog: OpLog | null
-  readonly logFile: LogFile
   readonly runnerOf: (work: StageWork) => Runner
   /** Aborted when the plan is over. */
   readonly closing: AbortSignal
@@ -224,7 +222,6 @@ export class PlanRuntime {
     this.variants = new StageVariants(this.channel.id)
     this.inventory = new InventoryKeeper(this, options)
     this.opLog = options.opLog === null ? null : new OpLog(options.opLog)
-    this.logFile = options.logFile
     this.lease = options.lease
     this.runnerOf = runnerOf
     this.closing = closing
@@ -233,9 +230,7 @@ export class PlanRuntime {
     this.locks = new Locks(signed, runnerOf, options.stages)
     this.markers = new Markers(signed)
 
-    const { stages, surroundings } = options
-    const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null
-    this.listings = new KeptListings(this, { stages, ...surroundings, changesOf })
+    this.listings = new KeptListings(this, { stages: options.stages, ...options.surroundings })
 
     this.retention.expect(options.works)
     for (const work of options.works) this.claim(work)
@@ -268,9 +263,8 @@ export class PlanRuntime {
   }
 
   /** Returns the plan's only instance of this class, and creates it at the first call. */
-  stateOf<State extends KindState>(State: new (runtime: PlanRuntime) => State): State {
-    if (!this.states.has(State)) this.states.set(State, new State(this))
-    return this.states.get(State) as State
+  stateOf<State extends object>(State: new (runtime: PlanRuntime) => State): State {
+    return this.states.getOrInsertComputed(State, () => new State(this)) as State
   }
 
   /**
@@ -283,4 +277,16 @@ export class PlanRuntime {
     this.claim(work)
     for await (const loss of this.runnerOf(work).losses(work, context, this, isAhead)) checkLoss(loss, this.containment)
   }
+}
+
+/**
+ * Returns the URIs of each lane group's first op, without repetitions. A plan without a target may have one place for each group, as
+ * `paceline load` with several targets has.
+ */
+export function targetsOfGroups(works: readonly StageWork[]): string[] {
+  const ops = works.flatMap((work) =>
+    'ops' in work ? work.ops.filter(({ laneGroup }) => laneGroup !== undefined) : [],
+  )
+  const byGroup = Map.groupBy(ops, ({ laneGroup }) => laneGroup)
+  return [...new Set([...byGroup.values()].flatMap((own) => own.slice(0, 1).flatMap(placesOf)))]
 }

@@ -58,7 +58,9 @@ function movedResult(result: StageResult, lateByMs: number): StageResult {
   const needsGap = second > 0 && perf.length > 0 && perf.length < PERF_SAMPLES_MAX
   const gap = { ...EMPTY_SAMPLE, second, warm: perf[0]?.warm === true }
   return {
-    ...{ ...result, lateByMs, startedAt: startedAt - lateByMs },
+    ...result,
+    lateByMs,
+    startedAt: startedAt - lateByMs,
     perf: [...(needsGap ? [gap] : []), ...perf.map((sample) => ({ ...sample, second: sample.second + second }))],
     stats: result.stats.map((one) => (one.pass === undefined ? one : { ...one, pass: moved(one.pass) })),
     ...(parts && { parts: parts.map((part) => ({ ...part, afterMs: part.afterMs + lateByMs })) }),

@@ -6,6 +6,7 @@ import { isCommon, neighboursOf } from '../../../work/inventory/common-folders.t
 import type { Crew, Inventory } from '../../../work/inventory/inventory.ts'
 import { sharersIn } from '../../../work/inventory/places.ts'
 import { sharesOfMakers } from '../../../work/inventory/preparing.ts'
+import { assumesObjects } from '../../../work/kinds/prepare/effects.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../../work/objects/collections.ts'
 import type { MakeUpCrew, PrepareWork } from '../../../work/types.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
@@ -37,8 +38,7 @@ interface Sample {
  * objects exist. Pure.
  */
 export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: Crew): Sample[] {
-  const isAssumed = work.skipVerification && !work.forceOverwrite
-  if (isAssumed || crew.agents.every((agent) => inventory.seeingLocks.includes(agent))) return []
+  if (assumesObjects(work) || crew.agents.every((agent) => inventory.seeingLocks.includes(agent))) return []
 
   const sets = setsIn(work)
   return neighboursOf(crew).flatMap((maker) => {

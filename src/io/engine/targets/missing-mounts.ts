@@ -10,7 +10,7 @@ import { resolvePath } from '../../../shared/system/paths.ts'
 import type { Safeguards } from '../../../work/safeguards.ts'
 import type { MissingMount } from '../../../work/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
-import { ifAnswering } from '../../system/answering.ts'
+import { isAnswering } from '../../system/answering.ts'
 import { readTextOrEmpty } from '../../system/cpu.ts'
 
 export interface HostView {
@@ -117,14 +117,7 @@ function thisHost(): HostView {
     fstab: readTextOrEmpty('/etc/fstab'),
     usual: [...usual, '/tmp', '/var/tmp'],
     mountPointOf: (place) => points.findLast((point) => point === '/' || isIn(place, point)) ?? null,
-    resolved(place) {
-      if (!resolved.has(place))
-        resolved.set(
-          place,
-          orElse(() => resolvePath(place), place),
-        )
-      return resolved.get(place) ?? place
-    },
+    resolved: (place) => resolved.getOrInsertComputed(place, () => orElse(() => resolvePath(place), place)),
     exists: existsSync,
     isEmptyFolder: (place) => orElse(() => hasNoEntry(place), false),
   }
@@ -152,7 +145,7 @@ export class MissingMounts {
     const answering: string[] = []
     for (const place of fresh.length > 0 && lacksAnyMount(thisHost()) ? fresh : []) {
       // What hangs is a mount.
-      await ifAnswering([place], () => answering.push(place))
+      if (await isAnswering([place])) answering.push(place)
     }
 
     const unmounted = unmountedAmong(answering, safeguards)

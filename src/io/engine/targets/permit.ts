@@ -1,7 +1,8 @@
-/** Holds the removal of a kind's own data while the agent has no lease, on any thread. */
+/** Holds the removal of a kind's own data while the agent has no lease, on any thread. Each page and each batch needs the lease. */
 
 import { IoError } from '../../../shared/io-errors.ts'
 import { tellProgress } from '../../stores/file-thread.ts'
+import type { HttpStore } from '../../stores/http/store.ts'
 import { sleep } from '../../system/clock.ts'
 import { blockWhile, hasLapsed, LEASE_LOOK_MS, type Lease, type SharedLease } from '../../system/lease.ts'
 
@@ -37,4 +38,35 @@ export async function untilPermitted(permit: Permit | undefined): Promise<void> 
  */
 export function blockUntilPermitted(permit: Permit | undefined): void {
   if (permit !== undefined) blockWhile(() => mustWait(permit), tellProgress)
+}
+
+/** Returns the names of all objects in a store. Before the first page and after each one, it waits until the agent has a lease. */
+export async function listObjects(store: HttpStore, permit: Permit | undefined): Promise<string[]> {
+  const names: string[] = []
+  await untilPermitted(permit)
+  for await (const page of store.walk('')) {
+    for (const name of page) names.push(name)
+    await untilPermitted(permit)
+  }
+  return names
+}
+
+/**
+ * Deletes these objects in batches, each only while the agent has a lease. It goes on after an object that can't be deleted, and throws the
+ * first such error at the end.
+ */
+export async function removeObjects(
+  store: HttpStore,
+  names: readonly string[],
+  permit: Permit | undefined,
+): Promise<void> {
+  const { batchMax } = store.layout
+  let failure: unknown
+  await untilPermitted(permit)
+  for (let at = 0; at < names.length; at += batchMax) {
+    const [first] = (await store.removeMany(names.slice(at, at + batchMax))).values()
+    failure ??= first
+    await untilPermitted(permit)
+  }
+  if (failure !== undefined) throw failure
 }

@@ -140,12 +140,12 @@ export class SignedFiles {
    * Waits for work on these files, however long it takes while the storage answers. Throws its error, or IoError NOT_REACHABLE after a
    * silence of `ms`, or longer on a slow storage.
    */
-  async whileAnswered<T>(work: Promise<T>, ms = PATIENCE_MS, signal?: AbortSignal): Promise<T> {
+  async whileAnswered<T>(work: Promise<T>, ms = PATIENCE_MS): Promise<T> {
     const all = (): Folder[] => [...this.folders.values()]
     const usualMs = Math.max(0, ...all().map(({ files }) => files.readMs))
     const silenceMs = Math.max(ms, Math.ceil((USUAL_ANSWERS * usualMs) / 1000) * 1000)
     const answers = (): number => sum(all(), ({ files }) => files.answers)
-    return await whileMoving(all()[0]?.base ?? 'the plan', silenceMs, answers, work, signal)
+    return await whileMoving(all()[0]?.base ?? 'the plan', silenceMs, answers, work)
   }
 
   /**

@@ -7,7 +7,7 @@ import type { StoreOptions, TargetStorage } from '../../../work/types.ts'
 import { hostSettingsOf } from '../../stores/host-settings.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
 import { serversOf } from '../../stores/remote.ts'
-import { ifAnswering } from '../../system/answering.ts'
+import { isAnswering } from '../../system/answering.ts'
 import type { KnownMounts } from './known-mounts.ts'
 import type { MissingMounts } from './missing-mounts.ts'
 
@@ -52,7 +52,7 @@ export class TargetLog {
 
 /** Returns no URIs if one of their mounts hangs, because a synchronous call on it would block this thread. */
 async function answeringAmong(uris: readonly string[]): Promise<readonly string[]> {
-  return (await ifAnswering(uris, () => uris)) ?? []
+  return (await isAnswering(uris)) ? uris : []
 }
 
 function onFileSystem(uri: string, created: boolean): TargetStorage {

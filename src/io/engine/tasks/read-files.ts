@@ -7,11 +7,9 @@ import { numberAt } from '../../../work/objects/selection.ts'
 import type { Share } from '../../../work/objects/shares.ts'
 import { transferOf } from '../../../work/operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
-import type { Job } from '../../lanes/jobs.ts'
+import type { LoadObjects } from '../../lanes/jobs.ts'
 import { itemsOf, type LoadEntry, type LoadPart, type Naming } from '../../lanes/load/load.ts'
 import { describeWorkload } from '../../lanes/load/workload-load.ts'
-
-export type ReadLoad = Pick<Job, 'context' | 'sources' | 'listings'>
 
 /** For each prepared set and each listing, by its index: a bit for the number of each file. */
 export type ReadFiles = Record<'numbered' | 'listed', Map<number, Uint8Array>>
@@ -25,7 +23,7 @@ export function readsCached({ op, uris }: WorkloadOp): boolean {
  * Returns bitmaps of the files that this agent may read through the page cache in a workload, without those known to be empty. It reads no
  * file itself.
  */
-export function readFiles(load: ReadLoad, work: ExecuteWork): ReadFiles {
+export function readFiles(load: LoadObjects, work: ExecuteWork): ReadFiles {
   const files: ReadFiles = { numbered: new Map(), listed: new Map() }
 
   for (const entry of describeWorkload({ ...load, lanes: 1 }, work)) {

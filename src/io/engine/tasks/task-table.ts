@@ -21,8 +21,9 @@ import { writeLayouts } from '../meters/reached-blocks.ts'
 import { fileGroups } from '../meters/touches/load-groups.ts'
 import { syncFileSystems } from './file-system-sync.ts'
 import { checkFolder } from './folder-check.ts'
+import { growthOfLog } from './log-growth.ts'
 import { readFiles } from './read-files.ts'
-import { checkSpace, checkSpaceForRepairs, growthOfLog, growthOfPrepare } from './space.ts'
+import { checkSpace, checkSpaceForRepairs, growthOfPrepare } from './space.ts'
 
 /** A task is cancelled by ending its thread. */
 export const TASKS = {

@@ -11,10 +11,6 @@ import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
 class SavedCheckpoints {
   /** The context of each stage that wrote parts, by its sequence. */
   readonly contexts = new Map<number, StageContext>()
-
-  async close(): Promise<void> {
-    this.contexts.clear()
-  }
 }
 
 /** Runs the saves and restores of checkpoints as workloads with a script. */

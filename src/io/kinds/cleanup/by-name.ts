@@ -49,8 +49,7 @@ async function remove(lane: LaneContext, folder: string, paths: readonly string[
   const failures = new Map<string, unknown>()
   const ref = new ObjectRef()
   for (const path of paths) {
-    const cut = path.lastIndexOf('/') + 1
-    ref.name(path.slice(0, cut), path.slice(cut))
+    ref.path(path)
     try {
       store.remove(ref)
     } catch (error) {

@@ -31,13 +31,8 @@ export async function mayHideVersions(error: unknown, store: Store, context: Sta
 }
 
 /** Tells whether the plan has lost a process. Only that process knew its open uploads, and the names of all its puts. */
-export function hasLostProcess({
-  gone = [],
-  incarnation = 0,
-  incarnations = {},
-  attempts,
-  makeUp,
-}: StageContext): boolean {
+export function hasLostProcess(context: StageContext): boolean {
+  const { gone = [], incarnation = 0, incarnations = {}, attempts, makeUp } = context
   const hasSuccessor = [incarnation, ...Object.values(incarnations)].some((number) => number > 0)
   return gone.length > 0 || hasSuccessor || attempts !== undefined || makeUp !== undefined
 }

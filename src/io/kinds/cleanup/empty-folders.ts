@@ -9,8 +9,7 @@ import { beat, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { blockUntilLeased } from '../../lanes/lane-lease.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
-import { keptFolders } from './data-sets.ts'
-import { wasRemoved } from './listing.ts'
+import { keptFolders, wasRemoved } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 
 /**

@@ -1,7 +1,3 @@
-/** Keeps `--cleanup-run` from deleting on another volume, where the same names may be somebody else's objects. */
-
-import { hostname } from 'node:os'
-import { orElse } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
@@ -9,6 +5,7 @@ import { patienceOf } from '../../../work/progress.ts'
 import type { CleanupWork, StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { untilAnswering } from '../../system/answering.ts'
+import { hostName } from '../../system/environment.ts'
 
 const ADVICE =
   'Mount the former volume, and clean up again. To delete on this one, name the original plan, and an empty folder for --out'
@@ -26,7 +23,7 @@ export async function checkFormerMounts(
   if (mounts.length === 0) return
 
   // The cleanup may have other agents than the run.
-  const host = orElse(hostname, '')
+  const host = hostName()
   const ofHost = mounts.filter((one) => one.host === host)
   const candidates = ofHost.length > 0 ? ofHost : mounts
   const former = candidates.find((one) => one.agent === agent) ?? candidates[0]

@@ -6,13 +6,12 @@
 import { codeOf, describeReason } from '../../../shared/io-errors.ts'
 import { asFolder, isRemote } from '../../../shared/uri.ts'
 import { storedPutsIn } from '../../../work/inventory/checkable.ts'
-import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { putPatternsOf } from '../../../work/objects/ownership.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
-import type { CleanupWork, StageContext } from '../../../work/types.ts'
+import type { CleanupWork } from '../../../work/types.ts'
 import { PutChecker } from '../../engine/plan/put-checker.ts'
-import type { ListedFolders, PlanRuntime } from '../../engine/plan/runtime.ts'
+import type { ListedFolders, Stage } from '../../engine/plan/runtime.ts'
 import { permitOf, untilPermitted } from '../../engine/targets/permit.ts'
 import { probeName } from '../../engine/targets/retention.ts'
 import { RemoteProbe } from '../../stores/remote.ts'
@@ -24,11 +23,8 @@ const LAG_MAX_MS = 10_000
 /** The bucket of a URI, or else the server or the account that has it. */
 const BUCKET = /^\w+:\/\/[^/]*/
 
-interface Cleaning {
+interface Cleaning extends Omit<Stage, 'gate'> {
   readonly work: CleanupWork
-  readonly context: StageContext
-  readonly runtime: PlanRuntime
-  readonly inventory: Inventory
   readonly signal: AbortSignal
 }
 

@@ -8,18 +8,22 @@ import { asFolder, isRemote, levelsBelow } from '../../../shared/uri.ts'
 import type { Leftovers } from '../../../work/inventory/sources.ts'
 import { collectionsIn } from '../../../work/objects/collections.ts'
 import { KEPT } from '../../../work/objects/data-sets.ts'
-import { type Owned, type Ownership, ownedPrepared } from '../../../work/objects/ownership.ts'
+import { type Owned, Ownership, ownedPrepared } from '../../../work/objects/ownership.ts'
 import { rankAmong } from '../../../work/objects/shares.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { CleanupWork } from '../../../work/types.ts'
 import { forEachConcurrently } from '../../lanes/bulk-work.ts'
+import { CONTROL } from '../../lanes/counters/board.ts'
 import { isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
+import { deleteByName, namesakesLeft } from './by-name.ts'
 import { mayHideUploads, mayHideVersions } from './denied-listings.ts'
+import { removeFolders } from './empty-folders.ts'
 import { type Listed, objectsOf, wasFound } from './listing.ts'
 import { preparedShareOf, rangeOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
+import { rollOf } from './roll.ts'
 
 /** Maximum number of names to look at, because the plan's folders may contain any number of other objects. */
 const NAMES_MAX = 10_000
@@ -40,11 +44,22 @@ interface Place {
   readonly checked: readonly Listed[]
 }
 
+/** Ends the cleanup if this is the last thread whose lanes end: until then, others may still delete files in its folders. Returns warnings. */
+export async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number): Promise<AgentCause[]> {
+  if (Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes !== lane.job.lanes) return []
+
+  const owned = new Ownership([work], lane.job.context)
+  await rollOf(lane)?.deleteUnlisted(owned)
+  await deleteByName(lane, namesakesLeft(lane, work))
+  removeFolders(lane, work, owned)
+  return await finishCleanup(lane, work, owned)
+}
+
 /**
- * Ends a cleanup: removes old versions, unfinished uploads and the folders that may go, and returns a note for each folder in which objects
- * stay. Only one agent looks at a shared folder. Call it after the agent's last lane has ended.
+ * Removes old versions, unfinished uploads and the folders that may go, and returns a note for each folder in which objects
+ * stay. Only one agent looks at a shared folder.
  */
-export async function finishCleanup(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
+async function finishCleanup(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
   const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work), ...dataSetPlaces(lane, work)]
   for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)
 

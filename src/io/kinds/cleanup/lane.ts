@@ -14,6 +14,7 @@ import type { TreeShare } from '../../../work/objects/subtrees.ts'
 import { OPS } from '../../../work/operations.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import type { CleanupWork } from '../../../work/types.ts'
+import { isOfThread } from '../../lanes/bulk-work.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import {
@@ -35,9 +36,8 @@ import { isHarmlessRmdirError, isNotEmpty } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
-import { keptObjects } from './data-sets.ts'
 import { LaneFolders } from './lane-folders.ts'
-import { noteFound, putsIn, wasRemoved } from './listing.ts'
+import { keptObjects, noteFound, putsIn, wasRemoved } from './listing.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
 import { rollOf } from './roll.ts'
@@ -90,17 +90,12 @@ interface Deletes extends PreparedShare {
 const deletesByJob = new WeakMap<Job, Deletes>()
 
 function deletesOf(job: Job, work: CleanupWork): Deletes {
-  const known = deletesByJob.get(job)
-  if (known !== undefined) return known
-
   const prepared = preparedShareOf(work, job)
   const parts = prepared.sections.flatMap((own, collection) =>
     own.flatMap(({ shares }) => shares.map((share) => ({ ...share, collection }))),
   )
   const { places } = new PutShare(work, job.context)
-  const deletes: Deletes = { ...prepared, parts, places, laneFolders: new Map(), deletedAt: 0 }
-  deletesByJob.set(job, deletes)
-  return deletes
+  return { ...prepared, parts, places, laneFolders: new Map(), deletedAt: 0 }
 }
 
 /** Chooses the deletes of one lane of a cleanup (prepared objects, data sets, the run's puts), and records their outcomes. */
@@ -134,7 +129,7 @@ export class CleanupLane implements Script {
   constructor(lane: LaneContext, work: CleanupWork) {
     this.#lane = lane
     this.#work = work
-    this.#deletes = deletesOf(lane.job, work)
+    this.#deletes = deletesByJob.getOrInsertComputed(lane.job, (job) => deletesOf(job, work))
     this.#stores = storesOf(lane)
     this.#count = objectsIn(this.#deletes.parts)
     // A strict cleanup looks at each object, so batches would gain nothing.
@@ -145,8 +140,6 @@ export class CleanupLane implements Script {
   get measuredFrom(): number {
     return this.#lane.timing.startAt
   }
-
-  begin(): void {}
 
   next(op: Operation, isAlone: boolean): Next {
     if (isStopped(this.#lane)) return 'over'
@@ -167,9 +160,8 @@ export class CleanupLane implements Script {
     yield* this.#removeUnsure()
     yield* this.#removeDataSets()
 
-    const { job, assignment } = this.#lane
     for (const { puts, ranges } of this.#deletes.places) {
-      const own = ranges.filter(({ group }) => group % job.threads === assignment.index % job.threads)
+      const own = ranges.filter(({ group }) => isOfThread(this.#lane, group))
       for (const same of Map.groupBy(own, ({ kind }) => kind).values()) {
         for (const range of this.#fromOwnStart(same)) yield* this.#removePuts(puts, range)
       }
@@ -237,11 +229,10 @@ export class CleanupLane implements Script {
 
   /** Threads take different sections. */
   *#removeUnsure(): Generator<Next> {
-    const { job, assignment } = this.#lane
     for (const from of this.#stores) {
-      const leftovers = job.leftovers[from.index] as Leftovers
+      const leftovers = this.#lane.job.leftovers[from.index] as Leftovers
       const sections = leftovers.unsure.count === 0 ? [] : (this.#deletes.sections[from.index] ?? [])
-      const own = sections.filter((_, at) => at % job.threads === assignment.index % job.threads)
+      const own = sections.filter((_, at) => isOfThread(this.#lane, at))
 
       for (const section of this.#fromOwnStart(own)) {
         for (const [at, store] of from.stores.entries()) {
@@ -255,8 +246,7 @@ export class CleanupLane implements Script {
   /** Threads take different sets. */
   *#removeDataSets(): Generator<Next> {
     const lane = this.#lane
-    const { job, assignment } = lane
-    const own = (this.#work.dataSets ?? []).filter((_, at) => at % job.threads === assignment.index % job.threads)
+    const own = (this.#work.dataSets ?? []).filter((_, at) => isOfThread(this.#lane, at))
 
     for (const folder of this.#fromOwnStart(own)) {
       const store = lane.openStore(folder)
@@ -357,10 +347,9 @@ export class CleanupLane implements Script {
       }
       hasFound = true
       for (const path of names) {
-        const cut = path.lastIndexOf('/') + 1
         this.#op.store = store
-        this.#op.ref.name(path.slice(0, cut), path.slice(cut))
-        yield* store.hasFolders === true && cut === path.length ? this.#removeMadeFolder() : this.#remove()
+        this.#op.ref.path(path)
+        yield* store.hasFolders === true && this.#op.ref.file === '' ? this.#removeMadeFolder() : this.#remove()
       }
     }
     yield* this.#flush()
@@ -385,8 +374,6 @@ export class CleanupLane implements Script {
       yield 'later'
     }
   }
-
-  drop(): void {}
 
   endLoad(): void {
     this.#count = 0

@@ -5,9 +5,10 @@ import { codeOf, isFolderGone } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { isInLaneFolder } from '../../../work/objects/collections.ts'
+import { KEPT } from '../../../work/objects/data-sets.ts'
 import type { OwnedPuts } from '../../../work/objects/ownership.ts'
 import { countListed } from '../../lanes/bulk-work.ts'
-import { isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
+import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import type { Store } from '../../stores/types.ts'
@@ -139,10 +140,8 @@ async function* listObjects(
       countListed(lane, names.length)
       const isOwn = names.map((name) => name > after && hasObject(name))
       const own = names.filter((_, at) => isOwn[at])
-      await onBatch?.(
-        own,
-        sizes.filter((_, at) => isOwn[at]),
-      )
+      const ownSizes = sizes.filter((_, at) => isOwn[at])
+      await onBatch?.(own, ownSizes)
       yield own
       if (isStopped(lane)) return
 
@@ -156,4 +155,29 @@ async function* listObjects(
       }
     }
   }
+}
+
+/** Lists the names of the objects in a data set, in batches that may be empty: nobody knows their count. Foreign subfolders aren't read. */
+export function keptObjects(lane: LaneContext, store: Store): ReturnType<Store['walk']> {
+  return store instanceof FileStore ? keptFiles(lane, store) : objectsOf(lane, store, KEPT)
+}
+
+function* keptFiles(lane: LaneContext, store: FileStore): Batches {
+  for (const names of store.walk('', undefined, { enters: KEPT.hasFolder, onProgress: () => {} })) {
+    countListed(lane, names.length)
+    yield names.filter(KEPT.hasObject)
+    if (isStopped(lane)) return
+  }
+}
+
+/** Lists the subfolders of a data set, the deepest first. */
+export function keptFolders(lane: LaneContext, store: FileStore): string[] {
+  const folders: string[] = []
+  const enters = (dir: string): boolean => {
+    if (KEPT.hasFolder(dir)) folders.push(dir)
+    return KEPT.hasFolder(dir)
+  }
+
+  for (const _ of store.walk('', undefined, { enters, onProgress: () => beat(lane) })) if (isStopped(lane)) break
+  return folders.toReversed()
 }

@@ -17,7 +17,7 @@ import type { Question } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
 import { ScriptCall } from '../../engine/listings/script-call.ts'
 import { type Checking, PutChecker, sampleOf } from '../../engine/plan/put-checker.ts'
-import type { PutRoll } from '../../lanes/jobs.ts'
+import type { PutNotes, PutRoll } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { OrphanCall } from './orphan-call.ts'
 import { preparedSampleOf } from './prepared-sample.ts'
@@ -150,6 +150,12 @@ export class CleanupCheck {
     })
   }
 
+  #countsOf({ listed }: RollCall, ofThreads: readonly PutNotes[]) {
+    const foundByName = sum(ofThreads, (notes) => notes.foundByName)
+    const unlisted = sum(ofThreads, (notes) => notes.unlisted) + this.#missingOfLost()
+    return { listed, foundByName, unlisted, balance: balanceOf(this.#inventory, this.#stage.context) }
+  }
+
   /** Returns the cleanup's result with the outcome of the check. */
   addTo(result: StageResult, { putNotes }: Launched, { hasFaults }: RunOptions): StageResult {
     const call = this.#call
@@ -164,15 +170,8 @@ export class CleanupCheck {
       putNotes.some((notes) => notes.hasListedAll) &&
       result.stats.every(({ op, errors }) => op !== 'list' || errors === 0)
     // The process before this one may have deleted some already.
-    const counts =
-      call !== null && hasListedAll && context.lateByMs === undefined
-        ? {
-            listed: call.listed,
-            foundByName: sum(putNotes, (notes) => notes.foundByName),
-            unlisted: sum(putNotes, (notes) => notes.unlisted) + this.#missingOfLost(),
-            balance: balanceOf(this.#inventory, context),
-          }
-        : null
+    const isCounted = call !== null && hasListedAll && context.lateByMs === undefined
+    const counts = isCounted ? this.#countsOf(call, putNotes) : null
     const doubt = call !== null && !hasListedAll ? 'listing' : this.#doubt
 
     const putCheck: PutCheck = {

@@ -13,7 +13,7 @@ import { putNames } from '../../../work/objects/collections.ts'
 import type { Ownership } from '../../../work/objects/ownership.ts'
 import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
 import { COUNTER, type ListAccess, openReader } from '../../engine/listings/listing.ts'
-import { ASKED_MAX, readBack } from '../../engine/listings/read-back.ts'
+import { ASKED_MAX, questionsAbout, readBack } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
 import { ScriptCall } from '../../engine/listings/script-call.ts'
 import type { Job, PutRoll } from '../../lanes/jobs.ts'
@@ -71,9 +71,8 @@ class Roll {
     if (suspects.length === 0) return undefined
 
     this.#asksAboutSizes = false
-    const questions = suspects.map((object) => ({ object, reads: 'sample' as const }))
     return this.#withAccess(async (access, signal) => {
-      this.#lane.putNotes.reads.push(...(await readBack(questions, access, signal)))
+      this.#lane.putNotes.reads.push(...(await readBack(questionsAbout(suspects, 'sample'), access, signal)))
     })
   }
 

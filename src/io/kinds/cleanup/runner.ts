@@ -13,8 +13,7 @@ import type { RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { failedAtGate } from '../../engine/running/gate.ts'
 import { locksOfObjects } from '../../engine/targets/lock-rules.ts'
-import { areFew } from '../../engine/tasks/few-objects.ts'
-import { compute } from '../../engine/tasks/run-task.ts'
+import { areFew, compute } from '../../engine/tasks/run-task.ts'
 import { announceStart } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed, narrowed } from '../../system/containment.ts'
@@ -44,11 +43,8 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
       work.dataSets === undefined ? work : { ...work, dataSets: await runtime.locks.ownDataSets(work, context) }
     await using stage = new LaneStage(context, runtime)
     // If the lanes can't run, the other kinds still delete their data.
-    const runLanes = await setUp(stage, own, inventory).catch(
-      (error): Run =>
-        () =>
-          Promise.reject(error),
-    )
+    const lanes = setUp(stage, own, inventory)
+    await Promise.allSettled([lanes])
     const untilFree = await runtime.locks.guard(work, context)
 
     const options = await gate.start()
@@ -66,7 +62,9 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
     }
 
     const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
-    const ofLanes = await runLanes(withAmendedEditions(options, complete)).catch((error) => failedAtGate(error, gate))
+    const ofLanes = await lanes
+      .then((run) => run(withAmendedEditions(options, complete)))
+      .catch((error) => failedAtGate(error, gate))
     const cleaned = complete(await stage.end(ofLanes))
     const result = withCauses(cleaned, [...lags, ...dataSets, runFoundBy(work, cleaned)])
     return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)

@@ -2,12 +2,8 @@
 
 import { TEXT_CHARS_MAX } from '../../../work/kinds/consistency/data.ts'
 import { type Answer, type Ask, CONTENTS_CHARS_MAX, NAMES_MAX } from '../../../work/kinds/consistency/topic.ts'
+import type { Clock } from '../../system/clock.ts'
 import type { Access, Lock, Outcome } from './access/access.ts'
-
-export interface Clock {
-  now(): number
-  sleep(ms: number): Promise<void>
-}
 
 /** The longest wait for the moment of a race. */
 export const LEAD_MS_MAX = 200

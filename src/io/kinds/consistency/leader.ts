@@ -4,9 +4,11 @@ import type { ConsistencyWork, PromiseName, Report, RoundKind } from '../../../w
 import { roundKindsOf, roundsWanted } from '../../../work/kinds/consistency/enough-rounds.ts'
 import { folderOf } from '../../../work/kinds/consistency/folder.ts'
 import { hashText, Random } from '../../../work/random.ts'
+import type { RunOptions } from '../../../work/types.ts'
 import { PING_MS } from '../../engine/channel/asking.ts'
+import type { Clock } from '../../system/clock.ts'
 import type { Access } from './access/access.ts'
-import type { Caller, Clock } from './caller.ts'
+import type { Caller } from './caller.ts'
 import type { Peers } from './peers.ts'
 import { append } from './promises/append.ts'
 import { atomicReplace } from './promises/atomic-replace.ts'
@@ -52,16 +54,12 @@ const OPEN_MS = 15_000
 /** The longest time that a leader needs after the duration and its extra time. */
 export const OVERTIME_MS = OPEN_MS + LAST_LOOK_MS + 4 * PING_MS
 
-export interface LeaderOptions {
+export interface LeaderOptions extends Pick<RunOptions, 'offsetMs' | 'hasFaults'> {
   readonly work: Pick<ConsistencyWork, 'promises' | 'durationMs' | 'extraMs' | 'opsPerSecond' | 'areNamed'>
   /** See `CallerOptions`. */
   readonly tag: string
   /** How much of the stage's time had passed before this leader. Default: 0. */
   readonly lateByMs?: number | undefined
-  /** See `RunOptions`. */
-  readonly offsetMs?: number | undefined
-  /** Whether the stage has had a fault that the user asked for. Undefined if it can't have any. */
-  readonly hasFaults?: (() => boolean) | undefined
   readonly run: string
   readonly agent: string
   readonly agents: readonly string[]

@@ -3,6 +3,7 @@
 import { type Answer, type Ask, roundsTopic } from '../../../work/kinds/consistency/topic.ts'
 import { writerName } from '../../../work/writers.ts'
 import { Asking, type AskingOptions } from '../../engine/channel/asking.ts'
+import { nextAgents } from '../../engine/channel/handover.ts'
 import { type Caller, LEAD_MS_MAX } from './caller.ts'
 
 /** An agent that answers none of this many pings is left out until it answers one. */
@@ -29,14 +30,14 @@ export class Peer {
   }
 
   waitingAt(endpoint: number): { calls: number; since: number } {
-    const waiting = this.#waiting.get(endpoint % this.endpointCount) ?? { calls: 0, since: 0 }
-    this.#waiting.set(endpoint % this.endpointCount, waiting)
-    return waiting
+    return this.#waiting.getOrInsert(endpoint % this.endpointCount, { calls: 0, since: 0 })
   }
 
   learn(sent: number, { heard, answered }: Pick<Answer, 'heard' | 'answered'>, at: number): void {
-    const [there, back] = [heard - sent, at - answered]
-    const [ms, errorMs] = [(there - back) / 2, (there + back) / 2]
+    const there = heard - sent
+    const back = at - answered
+    const ms = (there - back) / 2
+    const errorMs = (there + back) / 2
     this.roundTripMs += (there + back - this.roundTripMs) / 8
     const knownErrorMs = this.offset.errorMs + (at - this.offset.at) * DRIFT
     // A restarted agent may have another clock.
@@ -80,7 +81,10 @@ export class Peers {
     this.#peers = new Map(agents.map((name) => [name, new Peer(options.accesses.length)]))
     this.asking = new Asking({
       ...options,
-      ...{ topic: roundsTopic, scope: run, self: agent, silentPings: SILENT_PINGS },
+      topic: roundsTopic,
+      scope: run,
+      self: agent,
+      silentPings: SILENT_PINGS,
       answer: async (ask, leader, id) => {
         this.#serving++
         const answer = await (await this.#caller.promise).answer(folderOf(leader, ask.writerNumber), { ...ask, id })
@@ -98,9 +102,7 @@ export class Peers {
 
   /** The other agents that aren't silent, beginning after this one. */
   others(): string[] {
-    const { agent, agents } = this.#options
-    const own = agents.indexOf(agent)
-    return [...agents.slice(own + 1), ...agents.slice(0, own)].filter((name) => !this.asking.isSilent(name))
+    return nextAgents(this.#options).filter((name) => !this.asking.isSilent(name))
   }
 
   /** Tells whether an agent's endpoint has calls, and has answered none for HANG_MS. */
@@ -143,17 +145,8 @@ export class Peers {
     waiting.since = at
     if (typeof answer === 'string') {
       const reason = answer === 'over' ? 'the stage ended before the answer' : `${agent} did not answer`
-      return {
-        id: 0,
-        is: 'unknown',
-        reason,
-        endpoint: NO_ENDPOINT,
-        endpointCount: 1,
-        heard: at,
-        answered: at,
-        began: at,
-        ended: at,
-      }
+      const times = { heard: at, answered: at, began: at, ended: at }
+      return { id: 0, is: 'unknown', reason, endpoint: NO_ENDPOINT, endpointCount: 1, ...times }
     }
     peer.endpointCount = answer.endpointCount
     if (agent !== this.#options.agent) peer.learn(sent, answer, at)

@@ -2,7 +2,7 @@
 
 import type { RoundKind } from '../../../work/kinds/consistency/data.ts'
 import type { Ask } from '../../../work/kinds/consistency/topic.ts'
-import type { Clock } from './caller.ts'
+import type { Clock } from '../../system/clock.ts'
 import type { Peers } from './peers.ts'
 import {
   broken,

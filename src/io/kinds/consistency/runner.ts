@@ -12,13 +12,13 @@ import { failResult, type Removed } from '../../../work/results/result.ts'
 import { mayFill } from '../../../work/safeguards.ts'
 import type { Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { writerNumber } from '../../../work/writers.ts'
-import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
+import { CallMeter, failForNoWrite, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { PlanRuntime, Runner, Stage } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
-import { ifAnswering } from '../../system/answering.ts'
+import { isAnswering } from '../../system/answering.ts'
 import { runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { closing } from '../../system/disposables.ts'
@@ -78,8 +78,7 @@ class ConsistencyStages {
   async run(work: ConsistencyWork, { context, runtime, gate }: Stage<ConsistencyWork>): Promise<StageResult> {
     const { channel } = runtime
     const run = runOf(channel.id, context.sequence)
-    if (context.lateByMs === undefined)
-      await ifAnswering(work.bases, () => checkRoomForRounds(work, runtime.containment))
+    if (context.lateByMs === undefined && (await isAnswering(work.bases))) checkRoomForRounds(work, runtime.containment)
     const warnings = await connectionWarnings(work.bases, runtime, work.store)
     using held = new DisposableStack()
     const accesses = await openEndpoints({ ...work, folder: folderOf(run) }, runtime, held)
@@ -88,16 +87,8 @@ class ConsistencyStages {
     const fault = work.refusesOneMount ? await faultOfSharedMount(endpoints, run, context, channel) : null
     if (fault !== null) throw new IoError('ONE_MOUNT_ONLY', `The check was refused: ${fault}`)
 
-    const peers = new Peers({
-      channel,
-      run,
-      writerNumber: writerNumber(context),
-      agent: context.agent,
-      agents: context.agents,
-      clock,
-      soon: setImmediate,
-      accesses,
-    })
+    const own = { agent: context.agent, agents: context.agents, writerNumber: writerNumber(context) }
+    const peers = new Peers({ ...own, channel, run, clock, soon: setImmediate, accesses })
     held.use(closing(peers.asking))
 
     const options = await gate.start()
@@ -105,11 +96,8 @@ class ConsistencyStages {
     return await runStage(options, (startedAt) => this.#play(running, options, startedAt))
   }
 
-  async #play(
-    { work, context, run, accesses, peers, warnings }: Running,
-    options: RunOptions,
-    startedAt: number,
-  ): Promise<StageResult> {
+  async #play(running: Running, options: RunOptions, startedAt: number): Promise<StageResult> {
+    const { work, context, run, accesses, peers, warnings } = running
     const { agent, agents, lateByMs } = context
     const { channel } = this.#runtime
     const { signal, draft } = options
@@ -137,23 +125,8 @@ class ConsistencyStages {
     }
     const heard = (): Report[] => channel.snapshot(brokenTopic)
     const onRoundsEnd = (): void => meter.endLoad()
-    const leader: Leader = new Leader({
-      work,
-      run,
-      tag,
-      agent,
-      agents,
-      accesses,
-      peers,
-      caller,
-      clock,
-      tell,
-      heard,
-      onRoundsEnd,
-      lateByMs,
-      offsetMs: options.offsetMs,
-      hasFaults: options.hasFaults,
-    })
+    const own = { tag, agent, agents, lateByMs, caller, clock, tell, heard, onRoundsEnd }
+    const leader: Leader = new Leader({ ...options, ...running, ...own })
     this.#removable.set(run, work)
     const complete = (measured: StageResult, report: Report): StageResult => {
       const consistency = [report, ...othersBeside(report, heard())]
@@ -180,8 +153,7 @@ class ConsistencyStages {
     const result = complete(measured, report)
     if (defect !== null) return failResult(result, defect)
     if (caller.hasWritten) return result
-    const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
-    return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
+    return failForNoWrite(result)
   }
 
   onlyListed(): ConsistencyWork[] {

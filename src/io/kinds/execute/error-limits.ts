@@ -1,6 +1,7 @@
-/** Counts the errors of all lanes of a stage on this agent, and stops or slows down the workload if there are too many. */
+/** What a lane of a workload does after an error: it retries after a pause, and slows down or stops the load if there are too many. */
 
-import type { ErrorLimitSpec } from '../../../work/types.ts'
+import type { Random } from '../../../work/random.ts'
+import type { ErrorLimitSpec, RetrySpec } from '../../../work/types.ts'
 import { CONTROL } from '../../lanes/counters/board.ts'
 
 /** Counts the errors of all lanes in shared memory, and says when a lane must pause or the stage must stop. */
@@ -27,4 +28,13 @@ export class ErrorLimits {
     const errors = Atomics.add(this.#control, CONTROL.WINDOW_ERRORS, 1) + 1
     return errors >= (perSecond * windowMs) / 1000 ? backoffMs : 0
   }
+}
+
+/** Pause after attempt number `attempt` (from 1), ms. Null if there are no more attempts. */
+export function retryPause(spec: RetrySpec, attempt: number, random: Random): number | null {
+  if (attempt > spec.max) return null
+  const spread = 1 + spec.jitter * (2 * random.fraction() - 1)
+  // Must be finite, because 0 * Infinity is NaN.
+  const growth = Math.min(spec.factor ** (attempt - 1), Number.MAX_VALUE)
+  return Math.min(spec.longestMs, spec.firstMs * growth * spread)
 }

@@ -33,12 +33,11 @@ import { Operation, type Purpose } from '../../stores/operation.ts'
 import { Accelerators } from '../accelerators/pace.ts'
 import { CapturedScript } from '../replay/captured/lane.ts'
 import { type LogScript, ReplayScript } from '../replay/lane.ts'
-import { ErrorLimits } from './error-limits.ts'
+import { ErrorLimits, retryPause } from './error-limits.ts'
 import { LanePace } from './lane-pace.ts'
 import { LastLook } from './last-look.ts'
 import { buildActions } from './op-actions.ts'
 import { hasWrongData, noteSuspect, originOf, ownTooLongError } from './origins.ts'
-import { retryPause } from './retries.ts'
 
 const DELETE = OPS.indexOf('delete')
 

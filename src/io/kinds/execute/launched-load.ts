@@ -19,30 +19,27 @@ import { takenBy } from '../../lanes/counters/allowances.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { newPutProgress } from '../../lanes/counters/put-progress.ts'
 import { newWriteProgress } from '../../lanes/counters/write-progress.ts'
-import type { Listing } from '../../lanes/jobs.ts'
+import type { Listing, LoadFiles } from '../../lanes/jobs.ts'
 import type { Launched, LaunchedJob } from '../../lanes/launched.ts'
 import { newCursors } from '../../lanes/load/piles.ts'
 import { untilComputed } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
-import { withEndWarnings } from './ends.ts'
 import { newGatewayLoads } from './least-connections.ts'
 import { loadPathOf } from './load-path.ts'
 import { completeResult, type Measured } from './load-result.ts'
 import type { MissedObjects } from './missed-objects.ts'
+import { stripeNotes, withEndWarnings } from './notes.ts'
 import { jobsOfAgent, reopenNotes } from './open-files.ts'
-import { stripeNotes } from './stripes.ts'
 import { logPartOf, sourcesOf, type Workload } from './workload.ts'
 import { writesOf } from './writes.ts'
 
-/** What the lanes of one agent choose from or follow. */
-type Supply = Pick<LaunchedJob, 'context' | 'sources' | 'listings' | 'logPart'>
-
-interface Parts extends Omit<Measured, 'halves'> {
+/** Lanes that wait for their start. */
+export interface LaunchedLoad extends Omit<Measured, 'halves'> {
   readonly stage: LaneStage
   /** This agent's operations if the stage is an epoch; otherwise 0. */
   readonly epochLength: number
   readonly writeLayouts: readonly WriteLayout[]
-  readonly cacheEvidence: CacheEvidenceWatch | undefined
+  readonly cacheEvidence: CacheEvidenceWatch
 }
 
 /** Gives the lanes their job, so that they only wait for the start. Throws IoError. */
@@ -67,56 +64,35 @@ export async function launchLoad(
 
   const judgeReads = watchDirectReads(urisOf(work))
   const cacheEvidence = watchCacheEvidence(loadPathOf(work, launched.job), runtime.mounts)
-  return new LaunchedLoad({
-    stage,
-    workload,
-    launched,
-    epochLength,
-    writeLayouts,
-    addTouches,
-    judgeReads,
-    cacheEvidence,
-  })
+  return { stage, workload, launched, epochLength, writeLayouts, addTouches, judgeReads, cacheEvidence }
 }
 
-/** Lanes that wait for their start. */
-export class LaunchedLoad {
-  readonly launched: Launched
-  readonly #parts: Parts
+/** Starts the lanes, and returns the complete result when they have ended. `missed` then asks for the objects that they didn't find. */
+export async function runLoad(load: LaunchedLoad, options: RunOptions, missed: MissedObjects): Promise<StageResult> {
+  const { workload, launched, writeLayouts } = load
+  const { work } = workload
 
-  constructor(parts: Parts) {
-    this.launched = parts.launched
-    this.#parts = parts
+  const result = await watchLanes(load, options)
+  await untilComputed(result, options.signal)
+  if (workload.kind === 'objects' || workload.kind === 'script') await missed.afterLoad(launched, result, options)
+  return withReached(withEndWarnings(result, work, launched.job), writeLayouts, work, launched.job)
+}
+
+async function watchLanes(load: LaunchedLoad, options: RunOptions): Promise<StageResult> {
+  const { stage, workload, launched, epochLength, cacheEvidence } = load
+  const { work } = workload
+  const signal = withDeviceLoss(options.signal, workload)
+  stage.runtime.listings.release(stage.context.sequence)
+
+  let halves: readonly Halfway[] = []
+  const onHalfway = (leftMs: number): void => {
+    halves = pacedGroups(launched).map(({ boards }) => ({ ...progressIn(boards), leftMs }))
   }
+  const done = (seconds: number): number | null => shareDone(seconds, work, launched, epochLength)
+  const rules = { done, load: work, cacheEvidence, onHalfway }
 
-  /** Starts the lanes, and returns the complete result when they have ended. `missed` then asks for the objects that they didn't find. */
-  async run(options: RunOptions, missed: MissedObjects): Promise<StageResult> {
-    const { workload, launched, writeLayouts } = this.#parts
-    const { work } = workload
-    const { job } = launched
-
-    const result = await this.#watch(options)
-    await untilComputed(result, options.signal)
-    if (workload.kind === 'objects' || workload.kind === 'script') await missed.afterLoad(launched, result, options)
-    return withReached(withEndWarnings(result, work, job), writeLayouts, work, job)
-  }
-
-  async #watch(options: RunOptions): Promise<StageResult> {
-    const { stage, workload, launched, epochLength, cacheEvidence } = this.#parts
-    const { work } = workload
-    const signal = withDeviceLoss(options.signal, workload)
-    stage.runtime.listings.release(stage.context.sequence)
-
-    let halves: readonly Halfway[] = []
-    const onHalfway = (leftMs: number): void => {
-      halves = pacedGroups(launched).map(({ boards }) => ({ ...progressIn(boards), leftMs }))
-    }
-    const done = (seconds: number): number | null => shareDone(seconds, work, launched, epochLength)
-    const rules = { done, load: work, cacheEvidence, onHalfway }
-
-    const complete = (watched: StageResult): StageResult => completeResult(watched, { ...this.#parts, halves }, options)
-    return complete(await stage.watch(launched, withAmendedEditions({ ...options, signal }, complete), rules))
-  }
+  const complete = (watched: StageResult): StageResult => completeResult(watched, { ...load, halves }, options)
+  return complete(await stage.watch(launched, withAmendedEditions({ ...options, signal }, complete), rules))
 }
 
 /** Returns a signal that also ends the load if a raw device is no longer held. Throws if one is lost already. */
@@ -129,7 +105,7 @@ function withDeviceLoss(signal: AbortSignal, workload: Workload): AbortSignal {
 }
 
 /** Returns the number of this agent's operations in an epoch, and warns of the ends of files that it leaves out. 0 if it isn't an epoch. */
-async function measureEpoch({ sources, listings }: Supply, work: ExecuteWork, stage: LaneStage): Promise<number> {
+async function measureEpoch({ sources, listings }: LoadFiles, work: ExecuteWork, stage: LaneStage): Promise<number> {
   if (work.isEpoch !== true || sources.length === 0) return 0
 
   const { runtime, context, warnings } = stage
@@ -143,7 +119,11 @@ async function measureEpoch({ sources, listings }: Supply, work: ExecuteWork, st
 }
 
 /** Returns a function that adds to a result which data the load has touched. Nothing is added on raw devices. */
-async function watchTouchesOf(workload: Workload, supply: Supply, stage: LaneStage): Promise<Measured['addTouches']> {
+async function watchTouchesOf(
+  workload: Workload,
+  supply: LoadFiles,
+  stage: LaneStage,
+): Promise<Measured['addTouches']> {
   if (workload.kind === 'devices') return (result) => result
 
   const { work } = workload
@@ -153,7 +133,7 @@ async function watchTouchesOf(workload: Workload, supply: Supply, stage: LaneSta
   return await watchTouches(supply, work, isDropped, stage.runtime)
 }
 
-function launchLanes(workload: Workload, supply: Supply, epochLength: number, stage: LaneStage): Promise<Launched> {
+function launchLanes(workload: Workload, supply: LoadFiles, epochLength: number, stage: LaneStage): Promise<Launched> {
   const { work } = workload
   const jobs = jobsOfAgent(supply, work)
   const ownParts = (lanes: number): Partial<LaunchedJob> => ({

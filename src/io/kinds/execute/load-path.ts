@@ -11,17 +11,15 @@ import { CACHEABLE_OPS, type WriteMode } from '../../../work/results/evidence.ts
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { isRead } from '../../engine/arming/drop-cache.ts'
 import { type LoadPath, SAMPLES_MAX } from '../../engine/meters/cache-evidence.ts'
-import type { Job, Listing } from '../../lanes/jobs.ts'
+import type { Listing, LoadObjects } from '../../lanes/jobs.ts'
 
 const isBuffered = (op: WorkloadOp): boolean => placesOf(op).some((uri) => supports(uri, 'pageCache'))
-
-type Objects = Pick<Job, 'context' | 'sources' | 'listings'>
 
 /**
  * Describes how a workload's I/O goes to the storage: whether its reads use the page cache, how its writes are synced, and a sample of its
  * files to search for holes. A log or a script has no sources, so it gets no sample.
  */
-export function loadPathOf(work: ExecuteWork, objects: Objects): LoadPath {
+export function loadPathOf(work: ExecuteWork, objects: LoadObjects): LoadPath {
   const writes = work.ops.filter(({ op }) => transferOf(op) === 'put')
   const isSynced = (op: WorkloadOp): boolean => op.syncs === true || work.syncsScripted === true || !isBuffered(op)
   const hasSyncs = writes.some((op) => isSynced(op) || op.syncs === 'end')
@@ -51,7 +49,7 @@ function spread(count: number, most: number): number[] {
 }
 
 /** URIs of a few objects of each entry that reads. */
-function samplesOf(work: ExecuteWork, objects: Objects): string[] {
+function samplesOf(work: ExecuteWork, objects: LoadObjects): string[] {
   const { ops } = work
   const samples = objects.sources.flatMap((source, position) => {
     if (!isRead(ops[position]) || source.kind !== 'objects') return []
@@ -75,7 +73,7 @@ export interface Sample {
 export function samplesIn(
   source: Extract<Source, { kind: 'objects' }>,
   { sharing }: ExecuteWork,
-  { listings, context }: Objects,
+  { listings, context }: LoadObjects,
   most: number,
 ): Sample[] {
   const prepared = source.prepared.flatMap(({ set, numbers }) => {

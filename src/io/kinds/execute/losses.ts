@@ -12,17 +12,16 @@ import { isWriting, OPERATIONS, OPS } from '../../../work/operations.ts'
 import type { ExecuteWork, LoggedOps, StageContext, WorkloadOp } from '../../../work/types.ts'
 import { forEachInSlices, openReader, pagesIn } from '../../engine/listings/listing.ts'
 import { queryOf } from '../../engine/listings/op-listing.ts'
-import type { ListedObjects } from '../../engine/listings/survey.ts'
+import type { ListedObjects, Query } from '../../engine/listings/survey.ts'
 import { watchListing } from '../../engine/plan/kept-listings.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
-import { areFew } from '../../engine/tasks/few-objects.ts'
-import { compute, inOwnThread } from '../../engine/tasks/run-task.ts'
+import { areFew, compute, inOwnThread } from '../../engine/tasks/run-task.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { settingsFor } from '../../stores/remote.ts'
 import { checkLoss, isAllowed, type Loss, mayLose } from '../../system/containment.ts'
 import type { Lease } from '../../system/lease.ts'
-import { encodeName } from '../../system/names.ts'
+import { fsPath } from '../../system/names.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 
 /** Files that are looked for at the same time. */
@@ -102,15 +101,9 @@ async function meetsForeign(
   const { claims } = runtime.ownership(context)
   const { containment } = runtime
   const aliases = patternsOf(op).map((pattern) => pattern.folder)
+  const query = (): Query => queryOf({ op }, work, { context, putShards: 1 }, containment, containment)
   const isFound = namesFolders(op)
-    ? await inOwnThread(
-        watched,
-        'hasForeignMatch',
-        queryOf({ op }, work, { context, putShards: 1 }, containment, containment),
-        claims,
-        context,
-        access,
-      )
+    ? await inOwnThread(watched, 'hasForeignMatch', query(), claims, context, access)
     : await inOwnThread(watched, 'hasForeignObject', folder, aliases, claims, context, access)
   if (!isFound) runtime.harmless.add(key)
   return isFound
@@ -206,7 +199,7 @@ async function* filesAmong(
 
 /** If the system doesn't say, the file may exist. */
 function exists(file: string): Promise<boolean> {
-  return lstat(file.isWellFormed() ? file : encodeName(file)).then(
+  return lstat(fsPath(file)).then(
     () => true,
     (error) => !['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(codeOf(error)),
   )

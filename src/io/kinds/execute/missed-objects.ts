@@ -11,7 +11,7 @@ import type { ReadBack } from '../../../work/results/put-check.ts'
 import type { ExecuteWork, RunOptions, StageResult } from '../../../work/types.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { Listed, ListJob } from '../../engine/listings/op-listing.ts'
-import { ASKED_MAX, type Question, SAMPLED } from '../../engine/listings/read-back.ts'
+import { ASKED_MAX, type Question, questionsAbout, SAMPLED } from '../../engine/listings/read-back.ts'
 import { PutChecker, sampleOf } from '../../engine/plan/put-checker.ts'
 import type { Launched } from '../../lanes/launched.ts'
 
@@ -140,8 +140,4 @@ export class MissedObjects {
     const checking = { work: this.#work, containment: this.#stage.containment, signal }
     this.#reads.push(...(await this.#checker.readBack(questions, checking)))
   }
-}
-
-function questionsAbout(objects: readonly WrittenObject[], reads: Question['reads']): Question[] {
-  return objects.map((object) => ({ object, reads }))
 }

@@ -7,7 +7,7 @@ import { jobsOfGroup } from '../../../work/lanes/neighbour.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
-import type { Job } from '../../lanes/jobs.ts'
+import type { Job, LoadObjects } from '../../lanes/jobs.ts'
 import type { AgentJobs } from '../../lanes/lane-limit.ts'
 import { countJobs } from '../../lanes/load/workload-load.ts'
 import { objectsIn } from './supply.ts'
@@ -16,10 +16,7 @@ import { objectsIn } from './supply.ts'
  * Counts this agent's jobs (sets of lanes that share their own files and one position), and the file descriptors that they need to keep all
  * their files open. Undefined for a workload without `jobs`.
  */
-export function jobsOfAgent(
-  load: Pick<Job, 'context' | 'sources' | 'listings'>,
-  work: ExecuteWork,
-): AgentJobs | undefined {
+export function jobsOfAgent(load: LoadObjects, work: ExecuteWork): AgentJobs | undefined {
   const perGroup = countJobs({ ...load, lanes: 1 }, work)
   if (perGroup === undefined) return undefined
 

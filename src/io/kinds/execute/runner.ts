@@ -23,7 +23,7 @@ import { announceStart } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { armObjects, checkPutsOfIdle } from './arming.ts'
-import { launchLoad } from './launched-load.ts'
+import { launchLoad, runLoad } from './launched-load.ts'
 import { lossesOfWorkload } from './losses.ts'
 import { MissedObjects } from './missed-objects.ts'
 import { checkDeviceOps } from './on-devices.ts'
@@ -134,7 +134,7 @@ async function armAndRun({ planned, lanes, missed, script }: Parts, stage: Stage
     await load.launched.cancel()
     load = await launchLoad({ ...opened, work: shorter }, listings, lanes)
   }
-  return await load.run(await untilDue(opened, lanes, options), missed)
+  return await runLoad(load, await untilDue(opened, lanes, options), missed)
 }
 
 /** A script may have to wait for its time. The previous start was the same on all agents, so this one is too. */

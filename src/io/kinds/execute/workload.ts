@@ -13,8 +13,7 @@ import type { ExecuteWork, LoggedOps } from '../../../work/types.ts'
 import { dropForWorkload, isRead } from '../../engine/arming/drop-cache.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
-import { areFew } from '../../engine/tasks/few-objects.ts'
-import { compute } from '../../engine/tasks/run-task.ts'
+import { areFew, compute } from '../../engine/tasks/run-task.ts'
 import type { Times } from '../../lanes/counters/script-times.ts'
 import type { LogPart } from '../../lanes/jobs.ts'
 import { allowReads } from '../../system/containment.ts'
@@ -123,7 +122,7 @@ async function openObjects(work: ExecuteWork, { stage, inventory }: Opening): Pr
 }
 
 async function openDevices(planned: ExecuteWork, { stage, inventory }: Opening): Promise<OnDevices> {
-  const devices = await loadOnDevices(planned, stage.context, stage.runtime, inventory)
+  const devices = await loadOnDevices({ work: planned, context: stage.context, runtime: stage.runtime, inventory })
   const { work } = devices
   stage.containment = devices.containment
   stage.warnings.push(...devices.warnings)

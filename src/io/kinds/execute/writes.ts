@@ -9,9 +9,9 @@ import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import type { Writes } from '../../engine/arming/space-watch.ts'
+import { growthOfLog } from '../../engine/tasks/log-growth.ts'
 import { inOwnThread } from '../../engine/tasks/run-task.ts'
-import { growthOfLog } from '../../engine/tasks/space.ts'
-import type { Job } from '../../lanes/jobs.ts'
+import type { LoadFiles } from '../../lanes/jobs.ts'
 import { within } from '../../system/clock.ts'
 import { type Sample, samplesIn } from './load-path.ts'
 
@@ -21,10 +21,8 @@ const SAMPLES = 16
 const LOOK_MS = 10_000
 const SECTOR_BYTES = 512
 
-type Load = Pick<Job, 'context' | 'sources' | 'listings' | 'logPart'>
-
 /** Returns what a workload's puts, mkdirs and writes into sparse files add, or those of its log. */
-export async function writesOf(work: ExecuteWork, load: Load): Promise<Writes> {
+export async function writesOf(work: ExecuteWork, load: LoadFiles): Promise<Writes> {
   const { logPart, context, sources } = load
   if (logPart?.copies !== undefined) return { growths: logPart.copies.growths }
   if (logPart !== null) {
@@ -45,7 +43,7 @@ export async function writesOf(work: ExecuteWork, load: Load): Promise<Writes> {
 }
 
 /** Estimates the bytes of an entry's files that have no space yet. Files that a prepare has written have none. */
-async function holesIn(source: Source | undefined, work: ExecuteWork, load: Load): Promise<number> {
+async function holesIn(source: Source | undefined, work: ExecuteWork, load: LoadFiles): Promise<number> {
   if (source?.kind !== 'objects') return 0
 
   const prepared = source.prepared.filter(({ set }) => set.isSparse === true)

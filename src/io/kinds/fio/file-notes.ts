@@ -43,11 +43,8 @@ export class FileNotes {
 
   /** Tells whether a former process or attempt has sent a note for this layout. */
   wasTold({ agent, sequence }: StageContext): boolean {
-    return isTold(
-      this.#all().filter(({ id }) => !this.#settled.has(id)),
-      agent,
-      sequence,
-    )
+    const ofOthers = this.#all().filter(({ id }) => !this.#settled.has(id))
+    return isTold(ofOthers, agent, sequence)
   }
 
   /** Tells whether a note says that an earlier one for this layout was lost. */
@@ -78,16 +75,15 @@ export class FileNotes {
 
   /** Returns the files of earlier attempts that somebody has written while the run was interrupted. They are no longer fio's. */
   overwritten(): Set<string> {
-    const files = this.#all().flatMap(({ groups, lives }) =>
-      lives === undefined
-        ? []
-        : groups.flatMap((group) =>
-            filesIn(group).filter((file) =>
-              orElse(() => this.#isOverwritten(statSync(file), lives, group.aheadMs), false),
-            ),
-          ),
-    )
-    return new Set(files)
+    const files = new Set<string>()
+    for (const { groups, lives } of this.#all()) {
+      if (lives === undefined) continue
+      for (const group of groups) {
+        for (const file of filesIn(group))
+          if (orElse(() => this.#isOverwritten(statSync(file), lives, group.aheadMs), false)) files.add(file)
+      }
+    }
+    return files
   }
 
   /** Tells whether any agent has said that its fio creates this file, and it still is fio's. */

@@ -9,7 +9,7 @@ import { FileRemoval, foldersBetween } from './removal.ts'
 /** Deletes the files that fio has created in an earlier run. Returns their number, and why any are left. */
 export const removeLeftFiles: RemoveLeft = ({ files, fileEnds = [] }, { work, agent, runtime, signal }) => {
   const ends = new Map(fileEnds.map(({ folder, end }) => [folder, end]))
-  const removal = new FileRemoval(runtime.containment, runtime.lease, { ...patienceOf(work), signal }, ends)
+  const removal = new FileRemoval(runtime, { ...patienceOf(work), signal }, ends)
   const parents = files.map(({ folder }) => folder)
   return removal.watched(parents, async () => ({ failure: await removeFiles(files, agent, removal) }))
 }

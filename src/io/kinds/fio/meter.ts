@@ -7,15 +7,16 @@ import { editionBits, isUnderWay, withSoFar } from '../../../work/results/editio
 import { coarsenedShare } from '../../../work/results/histogram.ts'
 import { SampleList, samplesMax } from '../../../work/results/measuring.ts'
 import { plainResult } from '../../../work/results/result.ts'
+import type { Failure, OpStats } from '../../../work/results/result-schema.ts'
 import { PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { RunOptions, StageProgress, StageResult } from '../../../work/types.ts'
+import { NOT_BEGUN } from '../../engine/commands/during.ts'
 import type { HostMeter, HostReading } from '../../engine/meters/host.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { StallMeter } from '../../system/stalls.ts'
-import { depthOf } from './depth.ts'
 import { classOfJob, etaOf, FioSamples, latenciesOf, notesOf, opsOf, statsOf, totalsOf } from './figures.ts'
-import { loadsOf } from './loads.ts'
+import { depthOf, loadsOf } from './loads.ts'
 import { originIn } from './origins.ts'
 import type { FioDocument } from './output.ts'
 import { FioPauses } from './pauses.ts'
@@ -54,7 +55,7 @@ export class FioMeter {
   readonly #ticker: NodeJS.Timeout
   /** The host's counters at the end of the last sample. */
   #hostBefore: HostReading
-  #last: StageProgress = { ...STILL, seconds: 0, ops: 0, bytes: 0, errors: 0, done: null }
+  #last: StageProgress = NOT_BEGUN
 
   /** Watches until `finish`. */
   constructor(job: MeteredJob, options: RunOptions) {
@@ -189,57 +190,57 @@ export class DelayedMeters {
   }
 }
 
+/** Adds fio's figures and those of the host's meters to a result. */
 function measured(result: StageResult, end: FioEnd, { sections, meters }: MeteredJob, bits: number): StageResult {
   const { document, messages, output, exitCode } = end
-  const { traffic: seen, ...metered } = meters.read()
+  const { traffic: ofHost, ...metered } = meters.read()
   const ended = { ...result, ...metered, exitCode, output }
   if (document === null) return ended
+
   const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
   const loads = loadsOf(sections, document)
   const stats = document.jobs.flatMap((job) => {
     const load = loads.find(({ jobs }) => jobs.includes(job))?.name
-    const own = statsOf(
-      job,
-      spans?.find((span) => span.job === job),
-      bits,
-    )
-    return load === undefined ? own : own.map((one) => ({ ...one, load }))
+    const span = spans?.find((one) => one.job === job)
+    return statsOf(job, span, bits).map((row) => (load === undefined ? row : { ...row, load }))
   })
-  const lanesOfLoads = loads.map(({ name, lanes }) => ({ name, lanes, latencyFrom: ended.measuring.latencyFrom }))
-  const failures = stats.flatMap(({ op, job, errors }) => {
-    if (errors === 0) return []
-    const reason = `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500)
-    const found = classOfJob(document.jobs.find(({ jobname }) => jobname === job))
-    return {
-      op,
-      reason,
-      class: found,
-      ...(found === 'wrong_data' && { origin: originIn(sections, messages) }),
-      count: errors,
-    }
-  })
-  const traffic = seen && spans && trafficOfSpans(seen, spans, meters.sinceMs)
+
+  const { latencyFrom } = ended.measuring
+  const measuring = {
+    ...ended.measuring,
+    lanes: depthOf(sections, document),
+    ...(loads.length > 0 && { loads: loads.map(({ name, lanes }) => ({ name, lanes, latencyFrom })) }),
+  }
+  const failures = stats.filter(({ errors }) => errors > 0).map((row) => failureOf(row, document, sections, messages))
+  // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
+  const seconds = spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans)
+  const traffic = ofHost && spans && trafficOfSpans(ofHost, spans, meters.sinceMs)
   const hasHiddenStarts = sections.length > 1 && sections.some((section) => isOn(section, 'pre_read'))
   const parts = spans?.map(({ job, beganMs, ms }) => ({ name: job.jobname.slice(0, 1000), afterMs: beganMs, ms }))
+
   const all = {
     ...ended,
     stats,
     failures,
-    measuring: {
-      ...ended.measuring,
-      lanes: depthOf(sections, document),
-      ...(loads.length > 0 && { loads: lanesOfLoads }),
-    },
-    // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
-    seconds: spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans),
-    ...(traffic ? { traffic } : {}),
-    ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
+    measuring,
+    seconds,
+    ...(traffic && { traffic }),
+    ...(parts && !hasHiddenStarts && { parts }),
   }
-  const isEarly = (note: AgentCause | null): boolean => isUnderWay(result) && note?.code === 'FIO_ENDED_IN_RAMP'
-  return withCauses(
-    all,
-    notesOf(document).filter((note) => !isEarly(note)),
-  )
+  const notes = notesOf(document).filter((note) => !(isUnderWay(result) && note?.code === 'FIO_ENDED_IN_RAMP'))
+  return withCauses(all, notes)
+}
+
+function failureOf(
+  { op, job, errors }: OpStats,
+  { jobs }: FioDocument,
+  sections: readonly JobSection[],
+  messages: readonly string[],
+): Failure {
+  const reason = `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500)
+  const errorClass = classOfJob(jobs.find(({ jobname }) => jobname === job))
+  const origin = errorClass === 'wrong_data' && { origin: originIn(sections, messages) }
+  return { op, reason, class: errorClass, ...origin, count: errors }
 }
 
 /**

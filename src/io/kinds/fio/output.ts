@@ -1,7 +1,7 @@
 /** Parses fio's output: JSON documents from a line `{` to a line `}`, with messages in between. */
 
 import { z } from 'zod'
-import { orElse } from '../../../shared/io-errors.ts'
+import { jsonIn } from '../../../shared/json-in.ts'
 import { isOn, isReported, type JobSection, optionOf, verifies } from '../../../work/kinds/fio/job-file.ts'
 
 const amount = z.number().min(0)
@@ -113,7 +113,7 @@ export class FioOutput {
     const text = this.#document.join('\n')
     this.#document = null
     this.#chars = 0
-    const parsed = fioDocument.safeParse(orElse(() => JSON.parse(text), null))
+    const parsed = fioDocument.safeParse(jsonIn(text))
     if (!parsed.success) return
     this.#last = text
     this.onDocument(parsed.data)

@@ -1,4 +1,7 @@
-/** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
+/**
+ * Runs the two stages of a fio job. In the layout stage, fio starts on all hosts, creates its files, and stops at its gate (gate.ts). In
+ * the run stage, the gate opens at the common start. The same fio process lives through both.
+ */
 
 import { addAbortListener } from 'node:events'
 import { existsSync, type Stats, statSync } from 'node:fs'
@@ -11,16 +14,14 @@ import { isReported, optionOf, writes } from '../../../work/kinds/fio/job-file.t
 import { patienceOf } from '../../../work/progress.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
-import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import type { FioWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import type { HostMeter } from '../../engine/meters/host.ts'
-import type { LogFile, PlanRuntime } from '../../engine/plan/runtime.ts'
-import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { PATIENCE_MS, waitBriefly } from '../../engine/targets/signed-files.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
-import type { Lease } from '../../system/lease.ts'
-import { checkSpaceOfJob, placeJob } from './check-job.ts'
+import { placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { FileEnds } from './file-ends.ts'
 import { FileNotes } from './file-notes.ts'
@@ -35,6 +36,7 @@ import { namesDevice, type PlacedJob } from './paths.ts'
 import { FioRun } from './process.ts'
 import { FileRemoval } from './removal.ts'
 import { type FioWatch, whileLayingOut, whileRunning } from './silence.ts'
+import { checkSpaceOfJob } from './space.ts'
 import { firstMeasuredMs, plannedMs } from './timing.ts'
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
@@ -42,10 +44,7 @@ const UNREADABLE = 'fio ended without results that Paceline can read: check "fio
 /** Runs the fio jobs of one plan: it lays out their files, starts them at the common start, and deletes the files in a cleanup. */
 export class FioStages {
   readonly notes: FileNotes
-  readonly #containment: Containment
-  readonly #devices: PlanDevices
-  readonly #lease: Lease
-  readonly #logFile: LogFile
+  readonly #runtime: PlanRuntime
   /** Files that didn't exist before fio created them. */
   readonly #made = new Set<string>()
   readonly #madeFolders = new Set<string>()
@@ -61,19 +60,10 @@ export class FioStages {
   #job: PlacedJob | null = null
   #patience = patienceOf({})
 
-  constructor({
-    containment,
-    devices,
-    channel,
-    lease,
-    logFile,
-  }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel' | 'lease' | 'logFile'>) {
-    this.#logFile = logFile
-    this.#lease = lease
-    this.notes = new FileNotes(channel, containment)
-    this.#ends = new FileEnds(channel)
-    this.#devices = devices
-    this.#containment = containment
+  constructor(runtime: PlanRuntime) {
+    this.#runtime = runtime
+    this.notes = new FileNotes(runtime.channel, runtime.containment)
+    this.#ends = new FileEnds(runtime.channel)
   }
 
   /** Files that fio has created in this plan, also for the former processes of this agent. */
@@ -102,10 +92,8 @@ export class FioStages {
     const changed = sections.flatMap((section) =>
       section.files.filter((file) => this.#made.has(file) || this.#named.has(file) || writes(section)),
     )
-    this.#ends.begin(
-      [...new Set(changed)].filter((file) => !namesDevice(file)),
-      agent,
-    )
+    const files = [...new Set(changed)].filter((file) => !namesDevice(file))
+    this.#ends.begin(files, agent)
   }
 
   /** Records how fio has left its files. After a failure or an abort, the storage gets little time for that. */
@@ -174,25 +162,26 @@ export class FioStages {
 
   /** Tells the user fio's working folder, which only the agent knows. */
   tellFolder({ agent }: StageContext): void {
-    const folder = workingFolder(this.#containment)
-    this.#devices.tellPlace(agent, folder, describeFolder(folder))
+    const folder = workingFolder(this.#runtime.containment)
+    this.#runtime.devices.tellPlace(agent, folder, describeFolder(folder))
   }
 
   /** Starts fio, which creates the job's files. Ends when every thread of the job waits at the gate. */
   layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
     return runStage(options, async (startedAt) => {
+      const { containment, devices } = this.#runtime
       await this.#stop()
-      const placed = placeJob(work, context, this.#containment)
+      const placed = placeJob(work, context, containment)
       const spentMs = this.#clock.layOut(work.group, options.startAt)
       const sections = placed.sections.map((section) => withDelayLeft(section, spentMs))
-      const job = await withOwnLogs({ ...placed, sections }, work, context, this.#logFile)
+      const job = await withOwnLogs({ ...placed, sections }, work, context, this.#runtime.options.logFile)
       this.tellFolder(context)
       if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
       // The plan may have no validation, and its stages may have taken space since. Other agents have begun, so only this one's files count.
-      checkSpaceOfJob(job, { ...context, agents: [context.agent] }, this.#containment)
+      checkSpaceOfJob(job, { ...context, agents: [context.agent] }, containment)
 
-      await holdDevicesOf(job, context, this.#devices)
-      this.#devices.tell(context.agent)
+      await holdDevicesOf(job, context, devices)
+      devices.tell(context.agent)
       const missing = missingFilesOf(job)
       this.notes.tellNew(missing, context, this.#followsGap(job, context))
       for (const file of missing) this.#made.add(file)
@@ -232,7 +221,7 @@ export class FioStages {
   async holdOn(context: StageContext): Promise<AbortSignal> {
     try {
       if (this.#job === null || this.#atGate === null) return AbortSignal.any([])
-      return await holdDevicesOf(this.#job, context, this.#devices)
+      return await holdDevicesOf(this.#job, context, this.#runtime.devices)
     } catch (error) {
       await this.#stop()
       throw error
@@ -249,10 +238,8 @@ export class FioStages {
     const run = this.#atGate
     this.#atGate = null
     if (run === null) {
-      return failedNow(
-        new IoError('COMMAND_FAILED', 'fio was not started: its files could not be created'),
-        options.startAt,
-      )
+      const error = new IoError('COMMAND_FAILED', 'fio was not started: its files could not be created')
+      return failedNow(error, options.startAt)
     }
     this.#started = run
     const sections = this.#job?.sections ?? []
@@ -326,7 +313,7 @@ export class FioStages {
 
   /** Deletes the files that fio created in this plan. */
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
-    const removal = new FileRemoval(this.#containment, this.#lease, this.watchOf(signal), this.#ends.known)
+    const removal = new FileRemoval(this.#runtime, this.watchOf(signal), this.#ends.known)
     const folders = [...this.#made].map((file) => path.dirname(file))
     const untold = this.#takeUntoldFiles()
     return removal.watched([...folders, ...untold.map((file) => path.dirname(file))], async () => {
@@ -337,10 +324,8 @@ export class FioStages {
 
       for (const file of untold) {
         if ((await removal.look(file)) === null) continue
-        return {
-          ...inherited,
-          notes: [...(inherited.notes ?? []), causeOf('FIO_FILES_LEFT', { owner: context.agent })],
-        }
+        const left = causeOf('FIO_FILES_LEFT', { owner: context.agent })
+        return { ...inherited, notes: [...(inherited.notes ?? []), left] }
       }
       return inherited
     })
@@ -357,7 +342,7 @@ export class FioStages {
   #takeUntoldFiles(): string[] {
     const untold = this.#unreported.splice(0).filter(({ context }) => !this.notes.wasTold(context))
     const sections = untold.flatMap(({ work, context }) =>
-      orElse(() => placeJob(work, context, this.#containment).sections, []),
+      orElse(() => placeJob(work, context, this.#runtime.containment).sections, []),
     )
     return sections.flatMap(({ files }) => files).filter((file) => !namesDevice(file))
   }

@@ -1,6 +1,7 @@
 /** Runs one fio process that waits at the gate. */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import {
   closeSync,
   constants,
@@ -19,7 +20,7 @@ import { codeOf, IoError, messageOf, orElse } from '../../../shared/io-errors.ts
 import { isOn, type JobSection, logsOf } from '../../../work/kinds/fio/job-file.ts'
 import { type Masks, masked } from '../../../work/private-texts.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
+import { endProcesses, MARK_VARIABLE, signalTo, startGuarded } from '../../system/processes.ts'
 import {
   fifoOf,
   gatedJob,
@@ -71,7 +72,7 @@ export class FioRun {
   readonly #folder: string
   readonly #endGuard: (mayContinue: boolean) => void
   readonly #child: ChildProcess
-  readonly #mark = newMark()
+  readonly #mark = randomUUID()
   readonly #sections: readonly JobSection[]
   readonly #passages: readonly Passage[]
   readonly #masks: Masks
@@ -99,10 +100,8 @@ export class FioRun {
     this.#masks = masksOfJob(job)
     this.#passages = passagesOf(sections)
     try {
-      execFileSync(
-        'mkfifo',
-        this.#openings().map((ms) => this.#path(fifoOf(ms))),
-      )
+      const fifos = this.#openings().map((ms) => this.#path(fifoOf(ms)))
+      execFileSync('mkfifo', fifos)
       mkdirSync(this.#path('gone'))
       writeFileSync(this.#path('came'), '')
       writeFileSync(this.#path('wait'), WAIT_SCRIPT)

@@ -9,6 +9,7 @@ import { type FilesEnd, hasChanged, isOutsideOf } from '../../../work/kinds/fio/
 import type { Life } from '../../../work/life.ts'
 import type { Removed } from '../../../work/results/result.ts'
 import type { Containment } from '../../../work/types.ts'
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { type Permit, permitOf, untilPermitted } from '../../engine/targets/permit.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 import type { Lease } from '../../system/lease.ts'
@@ -30,8 +31,7 @@ export class FileRemoval {
 
   /** `ends`: how fio has left its files, by folder. Those that have changed since stay. */
   constructor(
-    containment: Containment,
-    lease: Lease,
+    { containment, lease }: Pick<PlanRuntime, 'containment' | 'lease'>,
     watch: Omit<FioWatch, 'uris'>,
     ends: ReadonlyMap<string, FilesEnd> = new Map(),
   ) {

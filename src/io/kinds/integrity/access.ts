@@ -7,14 +7,13 @@ import type { Disk, Home, IntegrityWork, Region, Witness } from '../../../work/k
 import { folderOf, runIn, writerOf } from '../../../work/kinds/integrity/folder.ts'
 import { contentThreads } from '../../../work/kinds/integrity/sector.ts'
 import { SILENCE_MS } from '../../../work/progress.ts'
-import type { Containment, StoreOptions } from '../../../work/types.ts'
+import type { StoreOptions } from '../../../work/types.ts'
 import type { LeaveOut } from '../../engine/meters/call-meter.ts'
-import { type Permit, untilPermitted } from '../../engine/targets/permit.ts'
-import { listObjects, removeObjects } from '../../engine/targets/permitted-objects.ts'
+import { listObjects, type Permit, removeObjects, untilPermitted } from '../../engine/targets/permit.ts'
 import { openMeasuredRemote } from '../../engine/tasks/measured-remote.ts'
 import { FileThread } from '../../stores/file-thread.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
-import { settingsFor } from '../../stores/remote.ts'
+import { type StorageAccess, settingsFor } from '../../stores/remote.ts'
 import { type Call, ObjectRef, type Store, type Verify } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed } from '../../system/containment.ts'
@@ -53,7 +52,7 @@ export interface Place {
   close(): void
 }
 
-export interface PlaceOptions {
+export interface PlaceOptions extends StorageAccess {
   /** One for each endpoint. */
   readonly bases: readonly string[]
   readonly lanes: number
@@ -61,10 +60,6 @@ export interface PlaceOptions {
   readonly syncs: boolean
   /** For whole requests; undefined: only their silence is limited. Calls on files can't be interrupted. */
   readonly timeoutMs: number | undefined
-  readonly containment: Containment
-  /** See `StorageAccess`. */
-  readonly openUploads?: Int32Array
-  readonly endpoint: string | null
   readonly store: StoreOptions | undefined
   /** For a raw device: where the objects of a writer are. */
   regionOf?(run: string, writer: string): Region | undefined
@@ -124,17 +119,15 @@ async function openObjects(options: PlaceOptions): Promise<Place> {
     contents.close()
   }
   const stores = new Map<string, HttpStore>()
-  const storeOf = (folder: string): HttpStore => {
-    return stores.getOrInsertComputed(folder, () => remote.open(folder))
-  }
-  try {
-    // No request waits for DNS. The requests report a name without an address.
-    for (const base of bases) storeOf(base)
-    await Promise.all([contents.started(), remote.lookUp()])
-  } catch (error) {
-    close()
-    throw error
-  }
+  const storeOf = (folder: string): HttpStore => stores.getOrInsertComputed(folder, () => remote.open(folder))
+
+  using opening = new DisposableStack()
+  opening.defer(close)
+  // No request waits for DNS. The requests report a name without an address.
+  for (const base of bases) storeOf(base)
+  await Promise.all([contents.started(), remote.lookUp()])
+  opening.move()
+
   return {
     isAtomic: true,
     lanes: Array.from({ length: lanes }, () => objectAccess(storeOf, contents, store?.createBucket !== undefined)),
@@ -227,15 +220,8 @@ async function readInto(
   return data.subarray(0, length)
 }
 
-async function openFiles({
-  bases,
-  lanes,
-  size,
-  syncs,
-  containment,
-  regionOf,
-  timeoutMs = 0,
-}: PlaceOptions): Promise<Place> {
+async function openFiles(options: PlaceOptions): Promise<Place> {
+  const { bases, lanes, size, syncs, containment, regionOf, timeoutMs = 0 } = options
   const empty = bases.find((base) => parseUri(base).scheme === 'null')
   if (empty !== undefined) throw new IoError('BAD_URI', `${empty} stores nothing, so nothing can be checked there`)
   const settings = { containment, size, syncs, isDirect: bases.every((base) => parseUri(base).scheme === 'direct') }
@@ -245,12 +231,11 @@ async function openFiles({
     for (const thread of threads)
       thread.close(device !== null && thread.pending === 0 ? thread.call('closeDevice') : undefined)
   }
-  try {
-    await Promise.all(threads.map((thread) => thread.started()))
-  } catch (error) {
-    close()
-    throw error
-  }
+  using opening = new DisposableStack()
+  opening.defer(close)
+  await Promise.all(threads.map((thread) => thread.started()))
+  opening.move()
+
   const all = device === null ? threads : threads.map((one) => deviceAccess(one, `direct://${device}`, regionOf))
   return { isAtomic: false, lanes: all, isCached: () => threads.some(({ isCached }) => isCached), close }
 }
@@ -279,11 +264,10 @@ function deviceAccess(thread: FileThread<FileCalls>, uri: string, regionOf: Plac
       const ownMs = await thread.call('writeDevice', uri, offsetOf(folder, object.name), object)
       leaveOut?.(ownMs)
     },
-    read: async (folder, expected, witness, leaveOut) =>
-      returnedBy(
-        await thread.call('readDevice', uri, offsetOf(folder, expected.name), expected, witness?.disk),
-        leaveOut,
-      ),
+    read: async (folder, expected, witness, leaveOut) => {
+      const checked = await thread.call('readDevice', uri, offsetOf(folder, expected.name), expected, witness?.disk)
+      return returnedBy(checked, leaveOut)
+    },
     list: async () => [],
     remove: async () => {},
   }

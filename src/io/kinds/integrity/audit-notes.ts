@@ -4,7 +4,7 @@ import { type AuditNote, auditTopic, type wrongSchema } from '../../../work/kind
 import { DAMAGED_MAX, EXAMPLES_MAX, type Finding } from '../../../work/kinds/integrity/data.ts'
 import type { Data } from '../../../work/results/result-values.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
-import type { Clock } from './load.ts'
+import type { Clock } from '../../system/clock.ts'
 
 /** Findings that come within this time travel together, ms. */
 const GATHER_MS = 5

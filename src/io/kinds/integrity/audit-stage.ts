@@ -61,6 +61,8 @@ export interface Checked {
   readonly idle: readonly string[]
 }
 
+type Results = ReturnType<Audit['results']>
+
 /**
  * Runs this agent's part of an integrity audit: it chooses the writers whose objects it reads, has another agent read the wrong ones again,
  * and returns the findings.
@@ -180,37 +182,53 @@ export class AuditStage {
       const isBack = ledger.run === runs[0].run && context.agents.includes(agentOfWriter(ledger.writer))
       if (isBack && (await audit.isOvertaken(ledger))) overtaken.push(ledger)
     }
-    const audited = runs.flatMap(({ run, writers, idle = [] }, age) =>
-      [...new Set([...writers, ...this.#ofRun(run).map(({ writer }) => writer)])].flatMap((writer): Audited | [] => {
-        const ledger = this.#ledgers.find((one) => one.run === run && one.writer === writer)
-        if (ledger === undefined) return age === 0 && !idle.includes(writer) ? unheard(writer) : []
-        const known = unaudited(ledger)
-        const entry = results.find((one) => one.ledger === ledger)?.audited ?? known
-        if (age > 0) return asEarlier(run, entry, known)
-        const all = this.#ofRun(run)
-        return {
-          ...entry,
-          ...(overtaken.includes(ledger) && { isBehind: true }),
-          ...(this.#options.hasReturned &&
-            isOfAgent(ledger, context.agent) &&
-            !ledger.isFinal && { hasReturned: true }),
-          ...(all.some((other) => !isOfAgent(other, writer)) && isOnOwnStorage(ledger, all) && { isApart: true }),
-        }
-      }),
-    )
-    const checked = runs.map(({ run, writers, evidence: before, idle = [] }): Checked => {
-      const ofRun = results.filter(({ ledger }) => ledger.run === run)
-      const evidence = new Set([...before, ...ofRun.flatMap((one) => [...one.evidence.keys()])])
-      const isMajority = writers.length < 2 * context.agents.length
-      const own = read.filter(
-        ({ ledger }) => ledger.run === run && (isMajority || context.agents.includes(agentOfWriter(ledger.writer))),
-      )
-      const kept = Map.groupBy(evidence, writerOf)
-      const untouched = own.filter(({ ledger, audited }) => audited.objects === kept.get(ledger.writer)?.length)
-      const names = (all: typeof own): string[] => all.map(({ ledger }) => ledger.writer)
-      return { run, writers: names(own), evidence, untouched: names(untouched), idle }
+
+    const audited = runs.flatMap((past) => this.#entriesOf(past, results, overtaken))
+    return { audited, checked: runs.map((past) => this.#checkedOf(past, results, read)) }
+  }
+
+  /** Returns an entry for each writer of a run. `overtaken`: the ledgers whose writers went on long after them. */
+  #entriesOf(past: PastLoad, results: Results, overtaken: readonly Ledger[]): Audited[] {
+    const { context, runs, hasReturned } = this.#options
+    const { run, writers, idle = [] } = past
+    const isLatest = past === runs[0]
+    const all = this.#ofRun(run)
+
+    return [...new Set([...writers, ...all.map(({ writer }) => writer)])].flatMap((writer): Audited | [] => {
+      const ledger = all.find((one) => one.writer === writer)
+      if (ledger === undefined) return isLatest && !idle.includes(writer) ? unheard(writer) : []
+
+      const known = unaudited(ledger)
+      const entry = results.find((one) => one.ledger === ledger)?.audited ?? known
+      if (!isLatest) return asEarlier(run, entry, known)
+
+      const isOfFormerProcess = hasReturned && isOfAgent(ledger, context.agent) && !ledger.isFinal
+      const hasOtherAgents = all.some((other) => !isOfAgent(other, writer))
+      return {
+        ...entry,
+        ...(overtaken.includes(ledger) && { isBehind: true }),
+        ...(isOfFormerProcess && { hasReturned: true }),
+        ...(hasOtherAgents && isOnOwnStorage(ledger, all) && { isApart: true }),
+      }
     })
-    return { audited, checked }
+  }
+
+  /** Says what a cleanup may remove of a run. `read`: those of the `results` whose objects this agent reaches. */
+  #checkedOf({ run, writers, evidence: before, idle = [] }: PastLoad, results: Results, read: Results): Checked {
+    const { agents } = this.#options.context
+    const ofRun = results.filter(({ ledger }) => ledger.run === run)
+    const evidence = new Set([...before, ...ofRun.flatMap((one) => [...one.evidence.keys()])])
+
+    // After a network split, a minority leaves the objects of the agents that are gone to the other side.
+    const isMajority = writers.length < 2 * agents.length
+    const own = read.filter(
+      ({ ledger }) => ledger.run === run && (isMajority || agents.includes(agentOfWriter(ledger.writer))),
+    )
+    const kept = Map.groupBy(evidence, writerOf)
+    const untouched = own.filter(({ ledger, audited }) => audited.objects === kept.get(ledger.writer)?.length)
+
+    const names = (some: Results): string[] => some.map(({ ledger }) => ledger.writer)
+    return { run, writers: names(own), evidence, untouched: names(untouched), idle }
   }
 
   /** The asking agent has waited for `settleMs` already, so one read of each object is enough. */

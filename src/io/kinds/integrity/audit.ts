@@ -5,11 +5,13 @@ import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from 
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledger.ts'
 import { findingOf, type Item, type Path, unreadPath, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
+import type { LeaveOut } from '../../engine/meters/call-meter.ts'
+import type { Clock } from '../../system/clock.ts'
 import { Scope } from '../../system/disposables.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, resultOf } from './audited.ts'
 import { judge, type Returned } from './judge.ts'
-import { type Clock, type Measure, RETRY_MS } from './load.ts'
+import { type Measure, RETRY_MS } from './load.ts'
 import { isOvertaken } from './overtaken.ts'
 import type { Version } from './sectors.ts'
 
@@ -95,18 +97,16 @@ export class Audit {
   }
 
   #itemsOf(ledger: Ledger): readonly Item[] {
-    const known = this.#items.get(ledger)
-    if (known !== undefined) return known
-    const { bases, includes = () => true } = this.#options
-    const folders = bases.map((base) => base + folderOf(ledger.run))
-    const objects = recordsOf(ledger).flatMap((record) => record.objects())
-    const items = objects.flatMap((object, index) =>
-      includes(ledger, object, index)
-        ? { ledger, object, index, paths: folders.map(unreadPath), isRightElsewhere: false }
-        : [],
-    )
-    this.#items.set(ledger, items)
-    return items
+    return this.#items.getOrInsertComputed(ledger, () => {
+      const { bases, includes = () => true } = this.#options
+      const folders = bases.map((base) => base + folderOf(ledger.run))
+      const objects = recordsOf(ledger).flatMap((record) => record.objects())
+      return objects.flatMap((object, index) =>
+        includes(ledger, object, index)
+          ? { ledger, object, index, paths: folders.map(unreadPath), isRightElsewhere: false }
+          : [],
+      )
+    })
   }
 
   /** The share of the audit that is done, 0..1. */
@@ -263,12 +263,8 @@ export class Audit {
     const beganAt = clock.now()
     let data: Returned
     try {
-      data = await measure(
-        'read',
-        name,
-        (leaveOut) => access.read(path.folder, expected, witness, leaveOut),
-        path.folder,
-      )
+      const read = (leaveOut?: LeaveOut): Promise<Returned> => access.read(path.folder, expected, witness, leaveOut)
+      data = await measure('read', name, read, path.folder)
     } catch (error) {
       sweep.hasFailed = true
       if (!stop.aborted) path.failure = describeReason(error)

@@ -1,23 +1,13 @@
 /** Describes the disk of one host, so that an audit can tell whether it is mounted again. These calls may block: use a thread. */
 
 import { statfsSync, statSync } from 'node:fs'
-import os from 'node:os'
 import { isOfOneHost } from '../../../shared/file-systems.ts'
 import { orElse } from '../../../shared/io-errors.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
 import type { Disk, Home } from '../../../work/kinds/integrity/data.ts'
 import { type Device, marksOf } from '../../stores/device/device.ts'
 import { mountOf } from '../../stores/mounts.ts'
-import { readTextOrEmpty } from '../../system/cpu.ts'
-
-/** Returns the name of this host, or '' if the runtime hides it. */
-export function hostName(): string {
-  return orElse(() => os.hostname(), '')
-}
-
-function bootId(): string {
-  return readTextOrEmpty('/proc/sys/kernel/random/boot_id').trim()
-}
+import { bootId, hostName } from '../../system/environment.ts'
 
 /** Undefined for a network file system, or if the system doesn't say. `folder` need not exist. */
 function diskOf(folder: string): Disk | undefined {

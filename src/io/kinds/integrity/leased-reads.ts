@@ -1,8 +1,8 @@
 /** An audit reads only with a lease. Its clock stands still without one, or it would take its own wait for silent storage. */
 
-import { now, sleep } from '../../system/clock.ts'
+import { type Clock, now, sleep } from '../../system/clock.ts'
 import type { Lease } from '../../system/lease.ts'
-import type { Clock, Measure } from './load.ts'
+import type { Measure } from './load.ts'
 
 /**
  * Wraps `measure`, so that each read of an audit first waits for a valid lease (the leader's permission to use the storage). Also returns a

@@ -14,16 +14,15 @@ import { type Acknowledged, hotLanes, LaneRecord, recordsOf, type Write } from '
 import { hashText, Random } from '../../../work/random.ts'
 import { PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { LeaveOut } from '../../engine/meters/call-meter.ts'
+import type { Clock } from '../../system/clock.ts'
 import type { Access, Place } from './access.ts'
 import { Endpoints } from './endpoints.ts'
 import { judge, type Known, type Returned } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
 import { Observed, type Read } from './observed.ts'
-import { type Clock, Pace } from './pace.ts'
+import { Pace } from './pace.ts'
 import { Retries } from './retries.ts'
 import { mayBeApart } from './visibility.ts'
-
-export type { Clock }
 
 /** Counts an operation. `check`: the read that a write has to wait for. `cold`: the write of a cold object. `waitedMs`: for a lane. */
 export type Measure = <T>(
@@ -371,13 +370,8 @@ export class Load {
     const { name, version, before } = write
     const { work, run, measure } = this.#options
     const object = { run, name, version, size: work.size }
-    return measure(
-      op,
-      name,
-      (leaveOut) => access.write(folder, object, before === null, leaveOut),
-      folder,
-      waitedMs,
-    ).then(
+    const send = (leaveOut?: LeaveOut): Promise<void> => access.write(folder, object, before === null, leaveOut)
+    return measure(op, name, send, folder, waitedMs).then(
       () => true,
       () => false,
     )

@@ -6,13 +6,8 @@ import { type AgentCause, causeOf, withCauses } from '../../../work/results/caus
 import type { StageResult } from '../../../work/types.ts'
 import { countOf, dealOut, withUnsent } from '../../engine/meters/unsent.ts'
 import { isOnlyBehind } from '../../engine/meters/warnings.ts'
+import type { Clock } from '../../system/clock.ts'
 import { newSchedule, Schedule } from '../../system/schedule.ts'
-
-/** Time for the load and the audit. Tests pass a simulated one. */
-export interface Clock {
-  now(): number
-  sleep(ms: number, signal?: AbortSignal): Promise<void>
-}
 
 /** Holds the reads and writes of an integrity load to their fixed rate, if there is one, and reports whether that rate was missed. */
 export class Pace {

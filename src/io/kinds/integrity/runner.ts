@@ -23,22 +23,21 @@ import type { Containment, RunOptions, StageContext, StageResult } from '../../.
 import { writerName, writerNumber } from '../../../work/writers.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
 import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
-import { CallMeter } from '../../engine/meters/call-meter.ts'
+import { CallMeter, failForNoWrite } from '../../engine/meters/call-meter.ts'
 import type { PlanRuntime, Runner, Stage } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS, beforeLoad, withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
-import { ifAnswering, whileMoving } from '../../system/answering.ts'
+import { isAnswering, whileMoving } from '../../system/answering.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { closing, Scope } from '../../system/disposables.ts'
 import { onAnyEndpoint, openPlace, type Place } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type PastLoad } from './audit-stage.ts'
-import { untilLoad } from './before-load.ts'
-import { heardLoadAfterMs, missedMsOf } from './common-end.ts'
+import { heardLoadAfterMs, missedMsOf, untilLoad } from './before-load.ts'
 import { regionOf, regionOfWriter } from './device-regions.ts'
 import { leasedReads } from './leased-reads.ts'
 import { Load } from './load.ts'
@@ -149,7 +148,7 @@ class IntegrityStages {
     const loadSequence = work.phase === 'load' ? context.sequence : context.sequence - 1
     const run = runOf(this.#channel.id, loadSequence)
     if (context.lateByMs !== undefined) this.recall(work, context)
-    else await ifAnswering(work.bases, () => checkRoomForLoad(work, context, runtime.containment))
+    else if (await isAnswering(work.bases)) checkRoomForLoad(work, context, runtime.containment)
 
     const held = await this.#hold(work, context)
     if (held === null) {
@@ -186,24 +185,13 @@ class IntegrityStages {
     const timeoutMs = work.opTimeoutMs
     const { containment, endpoint, openUploads } = this.#runtime
     const heard = new Map<string, Region | undefined>()
-    const find = (run: string, writer: string): Region | undefined => {
+    const regionOf = (run: string, writer: string): Region | undefined => {
       const known = this.#latestLoadOf(run)?.regionOf(writer) ?? heard.get(`${run} ${writer}`)
       if (known !== undefined) return known
       for (const one of this.#channel.snapshot(ledgerTopic)) heard.set(`${one.run} ${one.writer}`, one.home?.region)
       return heard.get(`${run} ${writer}`)
     }
-    return openPlace({
-      bases,
-      lanes,
-      size,
-      syncs,
-      timeoutMs,
-      store,
-      containment,
-      endpoint,
-      openUploads,
-      regionOf: find,
-    })
+    return openPlace({ bases, lanes, size, syncs, timeoutMs, store, containment, endpoint, openUploads, regionOf })
   }
 
   /** `unused`: the load that was announced. If no time is left, its final ledger tells the audit that nothing was written. */
@@ -318,8 +306,7 @@ class IntegrityStages {
     // At a low rate, a process that comes for the last second may have no write that is due.
     const hadNothingDue = isSuccessor && own.unknown === 0
     if (own.acknowledged > 0 || hadNothingDue) return result
-    const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
-    return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
+    return failForNoWrite(result)
   }
 
   /** Keeps sending the load's ledger to the other agents, and returns the function that sends the last one. New damage urges an edition. */
@@ -351,17 +338,15 @@ class IntegrityStages {
     for (const ledger of ledgers) this.#latestLoadOf(ledger.run)?.hear(ledger)
     const meter = meterOf(running, () => stage.done)
     const stage: AuditStage = new AuditStage({
-      ...{
-        work,
-        context,
-        place,
-        ledgers,
-        hasReturned: this.#missed.size > 0,
-        journal: this.#runtime.handover.taken(ledgerTopic),
-        channel: this.#channel,
-        ...leasedReads(this.#runtime.lease, meter.measure, options.signal),
-        signal: options.signal,
-      },
+      work,
+      context,
+      place,
+      ledgers,
+      hasReturned: this.#missed.size > 0,
+      journal: this.#runtime.handover.taken(ledgerTopic),
+      channel: this.#channel,
+      ...leasedReads(this.#runtime.lease, meter.measure, options.signal),
+      signal: options.signal,
       runs: [pastOf(0), ...Array.from({ length: work.earlierRuns ?? 0 }, (_, before) => pastOf(before + 1))],
       openAgain: () => this.#open(work, auditLanes(work)),
       onFirstWrong: () => options.draft?.urge(),

@@ -10,8 +10,7 @@ import {
 import type { Data } from '../../../work/results/result-values.ts'
 import { Asking } from '../../engine/channel/asking.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
-import { now, sleep } from '../../system/clock.ts'
-import type { Clock } from './load.ts'
+import { type Clock, now, sleep } from '../../system/clock.ts'
 
 type Chosen = Data<typeof chosenSchema>
 type Question = Data<typeof questionSchema>

@@ -126,13 +126,12 @@ const checksumsBySize = new Map<number, number>()
 
 /** A sector that ends with its own CRC changes a running CRC in the same way whatever it contains. */
 function checksumOfWhole(size: number): number {
-  let checksum = checksumsBySize.get(size)
-  if (checksum !== undefined) return checksum
-  const sector = contentsOf({ run: '', name: '' }, 0, SECTOR_BYTES)
-  checksum = 0
-  for (let at = 0; at < size; at += SECTOR_BYTES) checksum = crc32(sector, checksum)
-  checksumsBySize.set(size, checksum)
-  return checksum
+  return checksumsBySize.getOrInsertComputed(size, () => {
+    const sector = contentsOf({ run: '', name: '' }, 0, SECTOR_BYTES)
+    let checksum = 0
+    for (let at = 0; at < size; at += SECTOR_BYTES) checksum = crc32(sector, checksum)
+    return checksum
+  })
 }
 
 /**

@@ -6,13 +6,13 @@ import { isPrompt, TELL_MS } from '../../../work/kinds/integrity/ledger.ts'
 import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
 import type { StageContext } from '../../../work/types.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
+import { nextAgents, WITNESSES } from '../../engine/channel/handover.ts'
 import { now } from '../../system/clock.ts'
 
 /** Time between two equal ledgers, so that an idle writer isn't taken for dead. */
 const ALIVE_MS = 200
 /** Up to this many agents all tell each other. More tell only their next few at once, and the others now and then. */
 const ALL_TELL_ALL_MAX = 8
-const WITNESSES = 3
 /** Every agent reads what is spread, so each this many agents add ALIVE_MS to the time between two such ledgers. */
 const AGENTS_PER_ALIVE_MS = 6
 const SPREAD_MS_MAX = 1000
@@ -41,10 +41,7 @@ export function keepTelling(
 ): (last: Ledger) => void {
   const isSmall = agents.length <= ALL_TELL_ALL_MAX
   // The first of them audits this writer.
-  const witnesses = [...agents.slice(agentIndex + 1), ...agents.slice(0, agentIndex)].slice(
-    0,
-    isSmall ? undefined : WITNESSES,
-  )
+  const witnesses = nextAgents({ agent: agents[agentIndex] ?? '', agents }, isSmall ? agents.length : WITNESSES)
   const spreadMs = Math.min(SPREAD_MS_MAX, ALIVE_MS * Math.ceil(agents.length / AGENTS_PER_ALIVE_MS))
   let told: Ledger | null = null
   let writesMax = 0
@@ -70,13 +67,11 @@ export function keepTelling(
     const elapsedMs = now() - startAt
     // A timer may fire a little early.
     tick = Math.max(tick + 1, Math.ceil(elapsedMs / TELL_MS))
-    telling = setTimeout(
-      () => {
-        tell()
-        tellLater()
-      },
-      Math.round(tick * TELL_MS - elapsedMs),
-    )
+    telling = setTimeout(tellAndGoOn, Math.round(tick * TELL_MS - elapsedMs))
+  }
+  const tellAndGoOn = (): void => {
+    tell()
+    tellLater()
   }
   tellLater()
   return (last) => {

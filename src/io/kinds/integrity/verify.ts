@@ -10,10 +10,10 @@ import { untilAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { resolveContainment } from '../../system/containment.ts'
 import { closing } from '../../system/disposables.ts'
-import { openPlace } from './access.ts'
+import { hostName } from '../../system/environment.ts'
+import { openPlace, type Place } from './access.ts'
 import { Audit } from './audit.ts'
 import { CLEANED, resultOf, whyUnshared } from './audited.ts'
-import { hostName } from './disk.ts'
 import { timesIn } from './lane-times.ts'
 import { isApart, isOfAgent, whyUnreadable } from './visibility.ts'
 
@@ -56,56 +56,23 @@ export async function verifyLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
   given: VerifyOptions,
 ): Promise<{ readonly audited: readonly Audited[]; readonly folder: string; readonly isCached: boolean }> {
-  const { bases, mayBeCleaned, isCopy, isTheirHost = false, all = ledgers, journal = [], ...rest } = given
-  const {
-    endpoint,
-    insecure = false,
-    proxy = false,
-    vmIdentity = false,
-    store,
-    opTimeoutMs: timeoutMs,
-    ...options
-  } = rest
+  const { bases, isCopy, all = ledgers, journal = [], patienceMs, signal } = given
   // The checks of paths are synchronous, so a dead mount would hold this thread for good.
   try {
-    await untilAnswering(bases, Math.max(options.patienceMs, ANSWER_MS_MIN), options.signal)
+    await untilAnswering(bases, Math.max(patienceMs, ANSWER_MS_MIN), signal)
   } catch {
     return unreadLedgers(ledgers, given, "the file system doesn't answer. Check its server, or raise --wait")
   }
-  const [{ run, size }] = ledgers
-  const containment = { ...resolveContainment(bases.map(withoutDeviceSlash), false), insecure, proxy, vmIdentity }
-  const lanes = Math.max(LANES, bases.length)
-  const regionOf = (_run: string, name: string) => ledgers.find(({ writer }) => writer === name)?.home?.region
-  using place = closing(
-    await openPlace({ bases, lanes, size, syncs: false, timeoutMs, containment, endpoint, store, regionOf }),
-  )
+
+  using place = closing(await openPlaceOf(ledgers, given))
   const times = new Map(ledgers.map((ledger) => [ledger.writer, timesIn(ledger, journal)]))
-  const apartFrom = (ledger: Ledger): Ledger[] => all.filter((other) => isApart(ledger, other))
-  /** Those whose folder looks the same from here. */
-  const twinsOf = (ledger: Ledger): Ledger[] => apartFrom(ledger).filter(({ base }) => isCopy || base === ledger.base)
-  const hasOwnName = ({ home }: Ledger): boolean => home?.disk?.host === hostName()
-  const isHere = (ledger: Ledger): boolean =>
-    !isCopy && (isTheirHost || (hasOwnName(ledger) && !twinsOf(ledger).some(hasOwnName)))
-  const isElsewhere = (ledger: Ledger): boolean => !isHere(ledger) && !isCopy && ledger.home?.disk !== undefined
-  const excuse = (ledger: Ledger): string | null => {
-    const isOnDevice = ledger.home?.region !== undefined
-    if (mayBeCleaned && !isOnDevice) return CLEANED
-    if (isTheirHost && !isCopy) return null
-    // A device has no folder that shows whose it is.
-    if (!isHere(ledger) && (twinsOf(ledger).length > 0 || (isOnDevice && !isCopy))) return whyUnreadable(ledger)
-    return whyUnshared(
-      ledger,
-      all.filter((other) => !isOfAgent(other, ledger.writer) && !isApart(ledger, other)),
-    )
-  }
   const audit = new Audit({
-    ...options,
-    bases,
+    ...given,
     ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [], audits: [] } : { ledgers, readers: all }),
-    excuse: (audited) => excuse(ledgers.find(({ writer }) => writer === audited.writer) ?? audited),
+    excuse: (audited) => whyNotLost(ledgers.find(({ writer }) => writer === audited.writer) ?? audited, all, given),
     // The folder of a writer that finished may have been deleted on purpose since.
     diskOf: (ledger) => {
-      const counts = ledger.home?.region === undefined ? isHere(ledger) && !ledger.isFinal : !isCopy
+      const counts = ledger.home?.region === undefined ? isHere(ledger, all, given) && !ledger.isFinal : !isCopy
       return counts ? ledger.home?.disk : undefined
     },
     writtenOf: ({ writer }, lane) => times.get(writer)?.[lane],
@@ -114,17 +81,54 @@ export async function verifyLedgers(
     measure: (_op, _name, perform) => perform(),
   })
   await audit.run()
+
   const audited: Audited[] = []
   for (const { ledger, audited: one } of audit.results()) {
     const { found } = one
-    const reason = found?.unchecked && isElsewhere(ledger) ? { found: { ...found, reason: whyUnreadable(ledger) } } : {}
+    const isElsewhere = !isCopy && ledger.home?.disk !== undefined && !isHere(ledger, all, given)
+    const reason = found?.unchecked && isElsewhere ? { found: { ...found, reason: whyUnreadable(ledger) } } : {}
     audited.push({ ...one, ...reason, ...((await audit.isOvertaken(ledger)) && { isBehind: true }) })
   }
-  return {
-    audited: isCopy ? audited : withOwnUnlisted(audited, all),
-    folder: bases[0] + folderOf(run),
-    isCached: place.isCached(),
-  }
+  const folder = bases[0] + folderOf(ledgers[0].run)
+  return { audited: isCopy ? audited : withOwnUnlisted(audited, all), folder, isCached: place.isCached() }
+}
+
+function openPlaceOf(ledgers: readonly [Ledger, ...Ledger[]], given: VerifyOptions): Promise<Place> {
+  const { bases, endpoint, store, opTimeoutMs: timeoutMs, insecure = false, proxy = false, vmIdentity = false } = given
+  const containment = { ...resolveContainment(bases.map(withoutDeviceSlash), false), insecure, proxy, vmIdentity }
+  const lanes = Math.max(LANES, bases.length)
+  const [{ size }] = ledgers
+  const regionOf = (_run: string, name: string) => ledgers.find(({ writer }) => writer === name)?.home?.region
+  return openPlace({ bases, lanes, size, syncs: false, timeoutMs, containment, endpoint, store, regionOf })
+}
+
+/** Returns the writers with other storage whose folder looks like this writer's from here. */
+function twinsOf(ledger: Ledger, all: readonly Ledger[], { isCopy }: VerifyOptions): Ledger[] {
+  return all.filter((other) => isApart(ledger, other) && (isCopy || other.base === ledger.base))
+}
+
+/** Tells whether this is surely the host and the place at which a writer has worked. */
+function isHere(ledger: Ledger, all: readonly Ledger[], given: VerifyOptions): boolean {
+  if (given.isCopy) return false
+  if (given.isTheirHost === true) return true
+
+  const namesThisHost = ({ home }: Ledger): boolean => home?.disk?.host === hostName()
+  return namesThisHost(ledger) && !twinsOf(ledger, all, given).some(namesThisHost)
+}
+
+/** Says what else than a loss may explain that all objects of a writer are missing. Null if nothing does. */
+function whyNotLost(ledger: Ledger, all: readonly Ledger[], given: VerifyOptions): string | null {
+  const { mayBeCleaned, isCopy, isTheirHost } = given
+  const isOnDevice = ledger.home?.region !== undefined
+  if (mayBeCleaned && !isOnDevice) return CLEANED
+  if (isTheirHost === true && !isCopy) return null
+
+  // A device has no folder that shows whose it is.
+  const mayBeAnothers = twinsOf(ledger, all, given).length > 0 || (isOnDevice && !isCopy)
+  if (mayBeAnothers && !isHere(ledger, all, given)) return whyUnreadable(ledger)
+
+  const readers = all.filter((other) => !isOfAgent(other, ledger.writer) && !isApart(ledger, other))
+  return whyUnshared(ledger, readers)
 }
 
 /**

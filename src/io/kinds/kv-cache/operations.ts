@@ -4,6 +4,7 @@
  */
 
 import { IoError } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import type { KvCacheSpec } from '../../../work/kinds/kv-cache/data.ts'
 import { laneTag } from '../../../work/objects/collections.ts'
@@ -89,10 +90,8 @@ export async function scriptOfTrace(
       if (result.status === 'failed') return result
 
       if (isUnderWay(result)) {
-        soFar.read(
-          times,
-          result.stats.reduce((sum, { count, errors }) => sum + count + errors, result.measuring.lanes),
-        )
+        const taken = result.measuring.lanes + sum(result.stats, ({ count, errors }) => count + errors)
+        soFar.read(times, taken)
         return { ...result, kvCache: { ...soFar.counts, histogram: soFar.histogram(editionBits(1)) } }
       }
 
@@ -111,8 +110,7 @@ function router({ requests, blocks }: KvTrace): (request: KvRequest) => number {
   const routes = new Map<number | undefined, number>()
   return (request) => {
     const key = request.blocks.find((block) => (uses[block] ?? 0) < common) ?? request.blocks.at(-1)
-    if (!routes.has(key)) routes.set(key, routes.size)
-    return routes.get(key) ?? 0
+    return routes.getOrInsert(key, routes.size)
   }
 }
 

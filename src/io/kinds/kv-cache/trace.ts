@@ -140,7 +140,7 @@ export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promis
     try {
       const { ids, unitMs: own, ...rest } = table === null ? readRequest(line) : readRow(table, line)
       unitMs ??= own
-      requests.push({ ...rest, blocks: ids.map((id) => numberIn(numbers, id)) })
+      requests.push({ ...rest, blocks: ids.map((id) => numbers.getOrInsert(id, numbers.size)) })
     } catch (error) {
       fault = new IoError('BAD_LOG', `${file}:${number}: ${describe(error)}. Correct or remove this line`)
     }
@@ -165,17 +165,12 @@ function checked(table: Table<Column>, where: string): Table<Column> {
   throw new IoError('BAD_LOG', `${where}: this trace has no column ${missing.join(', ')}. ${advice}`)
 }
 
-function numberIn<T>(numbers: Map<T, number>, id: T): number {
-  if (!numbers.has(id)) numbers.set(id, numbers.size)
-  return numbers.get(id) ?? 0
-}
-
 /** Requests with the same time keep the order of their lines. */
 function inOrder(requests: KvRequest[]): readonly KvRequest[] {
   if (requests.every(({ at }, index) => at >= (requests[index - 1]?.at ?? 0))) return requests
   const numbers = new Map<number, number>()
   const sorted = requests.sort((a, b) => a.at - b.at)
-  return sorted.map((one) => ({ ...one, blocks: one.blocks.map((block) => numberIn(numbers, block)) }))
+  return sorted.map((one) => ({ ...one, blocks: one.blocks.map((block) => numbers.getOrInsert(block, numbers.size)) }))
 }
 
 /** The unit (s, ms, µs or ns) in which this is a Unix time from 2017 to 2096, in ms. Null if there is none. */

@@ -1,6 +1,7 @@
 /** One lane of a prepare. It takes objects from the agent's share and creates those that don't exist. */
 
 import { codeOf, describeOpError } from '../../../shared/io-errors.ts'
+import { assumesObjects } from '../../../work/kinds/prepare/effects.ts'
 import { type Collection, collectionsIn } from '../../../work/objects/collections.ts'
 import { Permutation } from '../../../work/objects/permutation.ts'
 import type { SetShare } from '../../../work/objects/selection.ts'
@@ -8,7 +9,7 @@ import { objectsIn } from '../../../work/objects/shares.ts'
 import { OPS } from '../../../work/operations.ts'
 import type { PrepareWork } from '../../../work/types.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
-import { addKept } from '../../lanes/counters/kept-objects.ts'
+import { addKept } from '../../lanes/counters/entry-totals.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import {
   beat,
@@ -63,16 +64,9 @@ const PUT = OPS.indexOf('put')
 function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: SetShare[]; large: SetShare[] } {
   const { shares = [] } = job
   const collections = collectionsIn(work, job.context)
-  const isSplit = (share: SetShare): boolean => {
-    const collection = collections[share.index]
-    const writesFiles = job.remote === null && (work.forceOverwrite || !work.skipVerification)
-    return (
-      writesFiles &&
-      job.writesInOrder !== true &&
-      collection !== undefined &&
-      isLarge({ ...share, collection }, job.lanes)
-    )
-  }
+  const maySplit = job.remote === null && !assumesObjects(work) && job.writesInOrder !== true
+  const isSplit = ({ index, count }: SetShare): boolean =>
+    maySplit && isLarge({ collection: collections[index] as Collection, count }, job.lanes)
   return { collections, whole: shares.filter((share) => !isSplit(share)), large: shares.filter(isSplit) }
 }
 
@@ -83,7 +77,7 @@ const SHUFFLE_SEED = 0
  * the objects are assumed to exist, or if the script chooses them because it decides about their syncs.
  */
 export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
-  if ((work.skipVerification && !work.forceOverwrite) || job.syncsFiles === true) return []
+  if (assumesObjects(work) || job.syncsFiles === true) return []
   const { collections, whole } = sharesOf(job, work)
   const parts = loadParts(collections, whole)
   const order = {
@@ -94,6 +88,7 @@ export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
   return [newEntry({ name: 'put', op: PUT, step: 'put', parts, keeps: !work.forceOverwrite, ...order })]
 }
 
+/** The lanes of a thread share these. */
 const largeFilesOf = new WeakMap<Job, LargeFiles>()
 const surveyOf = new WeakMap<Job, Survey>()
 
@@ -132,24 +127,23 @@ export class PrepareLane implements Script {
     const { whole, large } = sharesOf(job, work)
     this.#parts = ownParts(stores, whole)
     this.#count = objectsIn(whole)
-    this.#large = largeFilesOf.get(job) ?? new LargeFiles(ownParts(stores, large), !work.forceOverwrite, job)
-    largeFilesOf.set(job, this.#large)
+    this.#large = largeFilesOf.getOrInsertComputed(
+      job,
+      () => new LargeFiles(ownParts(stores, large), !work.forceOverwrite, job),
+    )
     const isRemote = lane.job.remote !== null
     // Requests take long: with several objects at once, some lanes would end long before others.
     this.#taken = isRemote ? 1 : CHOSEN_AT_ONCE
     // Otherwise a few files would wait in the queues of some lanes, while other lanes are idle.
     this.takesOne = job.syncsFiles === true
     this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
-    this.#survey = this.#isLooking ? (surveyOf.get(job) ?? new Survey(lane, this.#parts)) : null
-    if (this.#survey !== null) surveyOf.set(job, this.#survey)
+    this.#survey = this.#isLooking ? surveyOf.getOrInsertComputed(job, () => new Survey(lane, this.#parts)) : null
     this.#shuffle = work.strategy === 'parallel' ? new Permutation(this.#count, SHUFFLE_SEED) : null
   }
 
   get measuredFrom(): number {
     return this.#lane.timing.startAt
   }
-
-  begin(): void {}
 
   next(op: Operation): Next {
     if (this.#isLooking) {
@@ -173,7 +167,7 @@ export class PrepareLane implements Script {
       op.renew()
       op.store = pointIn(this.#parts, position, op.ref)
       if (op.store === null) continue
-      if (this.#work.skipVerification && !this.#work.forceOverwrite) {
+      if (assumesObjects(this.#work)) {
         this.#lane.recorder.add(HEAD.EXISTED, 1)
         continue
       }
@@ -211,8 +205,6 @@ export class PrepareLane implements Script {
     this.#end = taken.end
     return taken.first
   }
-
-  drop(): void {}
 
   endLoad(): void {
     this.#count = 0

@@ -52,25 +52,12 @@ export class LargeFiles {
       const put = new Operation()
       const store = pointIn(parts, item, put.ref)
       const { size, collection } = put.ref
-      Object.assign(put, {
-        store,
-        step: 'put',
-        size,
-        keeps,
-        syncs: syncsFiles,
-        variant,
-        data: collection?.data ?? null,
-      })
+      const data = collection?.data ?? null
+      Object.assign(put, { store, step: 'put', size, keeps, syncs: syncsFiles, variant, data })
+
       const tail = Math.floor((size - 1) / PAGE_BYTES) * PAGE_BYTES
-      return {
-        put,
-        tail,
-        alone: collection?.isKept === true ? tail - PAGE_BYTES : tail,
-        state: 'new',
-        taken: 0,
-        running: 0,
-        written: 0,
-      }
+      const alone = collection?.isKept === true ? tail - PAGE_BYTES : tail
+      return { put, tail, alone, state: 'new', taken: 0, running: 0, written: 0 }
     })
   }
 

@@ -2,7 +2,8 @@
 
 import { IoError } from '../../../shared/io-errors.ts'
 import { mustOverwrite, sharesToCreate } from '../../../work/inventory/preparing.ts'
-import { collectionsIn, setsIn } from '../../../work/objects/collections.ts'
+import { assumesObjects } from '../../../work/kinds/prepare/effects.ts'
+import { type Collection, collectionsIn, setsIn } from '../../../work/objects/collections.ts'
 import type { SetShare } from '../../../work/objects/selection.ts'
 import { objectsIn } from '../../../work/objects/shares.ts'
 import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
@@ -18,7 +19,7 @@ import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts
 import { locksOfObjects } from '../../engine/targets/lock-rules.ts'
 import { inOwnThread } from '../../engine/tasks/run-task.ts'
 import { growthOfPrepare } from '../../engine/tasks/space.ts'
-import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
+import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { fuseFoldersOf, needsOrder } from '../../stores/mounted-buckets.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
@@ -55,18 +56,12 @@ export const prepare: Runner<PrepareWork> = {
 
     const addTouches = watchPrepared(work, collectionsIn(work, context), shares)
     const cursors = surveyMemory(stage.remote === null ? 0 : count)
-    const keptCounts = newKeptCounts(setsIn(work).length)
+    const keptCounts = newEntryTotals(setsIn(work).length)
     const syncsFiles = needsFileSyncs(work)
     const writesInOrder = await mustWriteInOrder(work, shares, stage)
     if (count > 0) await stage.expect(writesOf(work, context))
-    const launched = await stage.launch(work, () => ({
-      variant,
-      cursors,
-      shares,
-      keptCounts,
-      syncsFiles,
-      writesInOrder,
-    }))
+    const ofPrepare = { variant, cursors, shares, keptCounts, syncsFiles, writesInOrder }
+    const launched = await stage.launch(work, () => ofPrepare)
     const done = progressOfPrepare(launched.boards, collectionsIn(work, context), shares, keptCounts)
     const complete = (result: StageResult): StageResult => {
       const { created, existed } = result.objects
@@ -94,14 +89,12 @@ function writesOf(work: PrepareWork, context: StageContext): Writes {
 
 /** Whether a file that several lanes would write together is on a mounted bucket. Throws IoError LANE_LOST if a mount hangs. */
 async function mustWriteInOrder(work: PrepareWork, shares: readonly SetShare[], stage: LaneStage): Promise<boolean> {
-  if (work.skipVerification && !work.forceOverwrite) return false
+  if (assumesObjects(work)) return false
 
   const collections = collectionsIn(work, stage.context)
   const uris = shares.flatMap(({ index, count }) => {
-    const collection = collections[index]
-    return collection !== undefined && count > 0 && isLarge({ collection, count }, work.concurrency)
-      ? collection.bases
-      : []
+    const collection = collections[index] as Collection
+    return count > 0 && isLarge({ collection, count }, work.concurrency) ? collection.bases : []
   })
 
   const { silenceMs } = patienceOf(limitsOfUnmeasuredWork(work))
@@ -119,9 +112,9 @@ function withKept(result: StageResult, counts: BigInt64Array): StageResult {
   return inAll > 0 && inAll === result.objects.existed ? { ...result, forInventory: { kept } } : result
 }
 
-function judged({ skipVerification, forceOverwrite }: PrepareWork, result: StageResult): StageResult {
+function judged(work: PrepareWork, result: StageResult): StageResult {
   const { objects, stats, errorSamples } = result
-  if (skipVerification && !forceOverwrite && objects.existed > 0) {
+  if (assumesObjects(work) && objects.existed > 0) {
     return withCauses(result, [causeOf('OBJECTS_ASSUMED', { count: objects.existed })])
   }
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)

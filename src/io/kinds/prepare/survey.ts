@@ -11,9 +11,9 @@ import { numbersByPath, type Section, sectionsOf } from '../../../work/objects/s
 import { has, positionOf as positionAmong } from '../../../work/objects/selection.ts'
 import { objectsIn } from '../../../work/objects/shares.ts'
 import { OPS } from '../../../work/operations.ts'
-import { countListed, forEachConcurrently } from '../../lanes/bulk-work.ts'
+import { countListed, forEachConcurrently, isOfThread } from '../../lanes/bulk-work.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
-import { addKept } from '../../lanes/counters/kept-objects.ts'
+import { addKept } from '../../lanes/counters/entry-totals.ts'
 import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import type { OwnPart } from '../../lanes/load/parts.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
@@ -82,7 +82,7 @@ export class Survey {
     const { threads } = lane.job
 
     const all = [...this.#areas()]
-    const own = all.filter((_, at) => at % threads === lane.assignment.index % threads)
+    const own = all.filter((_, at) => isOfThread(lane, at))
     const unlisted: Area[] = []
     await forEachConcurrently(lane, own, Math.min(lane.job.assignments.length, LISTINGS_MAX), async (area) => {
       if (area.part.count <= FEW || !(await this.#list(area))) unlisted.push(area)

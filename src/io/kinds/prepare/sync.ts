@@ -3,15 +3,18 @@
 import process from 'node:process'
 import { fileSystemKind } from '../../../shared/file-systems.ts'
 import { IoError } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
-import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
 import type { PrepareWork, RunOptions, StageProgress, StageResult } from '../../../work/types.ts'
+import { NOT_BEGUN } from '../../engine/commands/during.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
 import { fileSystemOf } from '../../stores/mounts.ts'
+import { longWork } from '../../system/answering.ts'
 import { now } from '../../system/clock.ts'
 import { native } from '../../system/native.ts'
 
@@ -47,14 +50,7 @@ export async function syncPrepared(
   if (result.status !== 'ok' || result.objects.created === 0 || folders.length === 0) return result
   if (native() === null) return withCauses(result, [causeOf('PREPARE_NOT_SYNCED', {})])
 
-  const { silenceMs, longCallMs } = patienceOf(limitsOfUnmeasuredWork(work))
-  const watched = {
-    what: 'The sync of the prepared files',
-    uris: urisOf(work),
-    ms: silenceMs,
-    stillMs: longCallMs,
-    signal,
-  }
+  const watched = longWork('The sync of the prepared files', urisOf(work), limitsOfUnmeasuredWork(work), signal)
   // The barrier only waits for an agent that reports progress.
   using _reports = setInterval(() => onProgress?.(progressAfter(result)), progressIntervalMs)
   try {
@@ -66,14 +62,6 @@ export async function syncPrepared(
 }
 
 function progressAfter({ startedAt, stats, objects }: StageResult): StageProgress {
-  return {
-    seconds: (now() - startedAt) / 1000,
-    ops: objects.created,
-    bytes: stats.reduce((sum, { bytes }) => sum + bytes, 0),
-    errors: 0,
-    opsPerSecond: 0,
-    bytesPerSecond: 0,
-    p99Ns: 0,
-    done: 1,
-  }
+  const bytes = sum(stats, (row) => row.bytes)
+  return { ...NOT_BEGUN, seconds: (now() - startedAt) / 1000, ops: objects.created, bytes, done: 1 }
 }

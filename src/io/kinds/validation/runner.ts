@@ -9,7 +9,7 @@ import { byTenant } from '../../../work/lanes/lane-plan.ts'
 import { fitsInMemory } from '../../../work/objects/amounts.ts'
 import { collectionsIn } from '../../../work/objects/collections.ts'
 import { parsePattern } from '../../../work/objects/glob.ts'
-import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
+import { patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
 import { signedBy } from '../../../work/store-options.ts'
@@ -18,7 +18,7 @@ import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { probeName } from '../../engine/targets/retention.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
 import { connectionWarnings, RemoteProbe } from '../../stores/remote.ts'
-import { whileAnswering } from '../../system/answering.ts'
+import { longWork, whileAnswering } from '../../system/answering.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { checkAllowed, checkExecAllowed, isOrdinaryFolder } from '../../system/containment.ts'
 import { checkJob, placeJob } from '../fio/check-job.ts'
@@ -46,7 +46,7 @@ export const validation: Runner<ValidationWork> = {
   },
   async run(work, { context, runtime, gate }) {
     const options = await gate.start()
-    return await runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal))
+    return await runStage(options, (startedAt) => new Validation(work, context, runtime, options.signal).run(startedAt))
   },
 }
 
@@ -79,109 +79,154 @@ function withoutPlaces(
   }
 }
 
-async function validate(
-  work: ValidationWork,
-  context: StageContext,
-  runtime: PlanRuntime,
-  startedAt: number,
-  signal: AbortSignal,
-): Promise<StageResult> {
-  const { containment, locks, pool, retention } = runtime
-  const { commands, jobs = [], works = [], logs = [], targets } = work
-  const ms = patienceOf(work).silenceMs
-  const failures: unknown[] = []
-  const warnings: (AgentCause | null)[] = []
-  let fioVersion = ''
-  const failedFolders: { readonly folder: string; readonly reason: string }[] = []
-  const attempt = async (check: () => unknown, uri?: string): Promise<void> => {
+/** Makes the checks of one validation stage. It goes on after a failure, so that the user learns of all problems at once. */
+class Validation {
+  readonly #work: ValidationWork
+  readonly #context: StageContext
+  readonly #runtime: PlanRuntime
+  readonly #signal: AbortSignal
+  /** `uri`: the target that was checked, if it was one. */
+  readonly #failures: { readonly error: unknown; readonly uri?: string | undefined }[] = []
+  readonly #warnings: (AgentCause | null)[] = []
+  #fioVersion = ''
+
+  constructor(work: ValidationWork, context: StageContext, runtime: PlanRuntime, signal: AbortSignal) {
+    this.#work = work
+    this.#context = context
+    this.#runtime = runtime
+    this.#signal = signal
+  }
+
+  async run(startedAt: number): Promise<StageResult> {
+    const { works = [] } = this.#work
+    await this.#checkStages()
+    this.#runtime.retention.expect(works)
+    await this.#checkTargets()
+    if (this.#failures.length === 0) await this.#checkSpaceAndLock()
+
+    // Deno may hide the size of the memory.
+    const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
+    const deviceIds = this.#context.agents.length > 1 ? this.#runtime.devices.ids : []
+    const found = {
+      ...resultSince(startedAt),
+      ...(this.#fioVersion !== '' && { fioVersion: this.#fioVersion }),
+      ...(deviceIds.length > 0 && { forInventory: { deviceIds } }),
+    }
+    const result = withCauses(found, [...this.#warnings, ...limits])
+    const errors = this.#failures.map(({ error }) => error)
+    return errors.length === 0 ? result : failResult(result, joinFailures(errors))
+  }
+
+  /** Runs a check under the lease, and notes its error. */
+  async #attempt(check: () => unknown, uri?: string): Promise<void> {
     // Further checks would wait for the same mount.
-    if (failures.some((failure) => codeOf(failure) === 'LANE_LOST')) return
+    if (this.#failures.some(({ error }) => codeOf(error) === 'LANE_LOST')) return
     try {
-      await runtime.lease.untilValid(signal)
-      signal.throwIfAborted()
+      await this.#runtime.lease.untilValid(this.#signal)
+      this.#signal.throwIfAborted()
       await check()
     } catch (error) {
       // A fio job only shows its folders when it is checked.
-      if (work.mayMountLater === true && codeOf(error) === 'NOT_MOUNTED') return
+      if (this.#work.mayMountLater === true && codeOf(error) === 'NOT_MOUNTED') return
+
       // What lies in a folder that has failed for the same reason isn't another place.
-      const reason = rootReasonOf(error)
-      if (failedFolders.some((one) => one.reason === reason && uri?.startsWith(one.folder))) return
-      if (uri?.endsWith('/')) failedFolders.push({ folder: uri, reason })
-      failures.push(error)
+      const above = this.#failures.filter((one) => one.uri?.endsWith('/') && uri?.startsWith(one.uri))
+      if (!above.some((one) => rootReasonOf(one.error) === rootReasonOf(error))) this.#failures.push({ error, uri })
     }
   }
-  for (const command of commands.slice(0, 1)) await attempt(() => checkExecAllowed(command, containment))
-  for (const agent of work.agents?.filter((name) => !context.agents.includes(name)) ?? []) {
-    const advice = `Write "on" with one of ${context.agents.slice(0, 10).join(', ')}`
-    failures.push(
-      new IoError('BAD_WORK', `A command of "during" runs on ${agent}, which isn't an agent of this run. ${advice}`),
-    )
-  }
-  for (const job of jobs) {
-    await attempt(async () => {
-      await holdDevicesOf(placeJob(job, context, containment), context, runtime.devices)
-      const checked = await checkJob(job, context, runtime, signal)
-      fioVersion = checked.version
-      warnings.push(...checked.warnings)
-    })
-  }
-  for (const one of works) {
-    await attempt(() => runtime.checkConsent(one, context, true))
-    await attempt(() => runtime.runnerOf(one).check?.(one, context, runtime))
-  }
-  for (const log of logs) await attempt(() => checkReplayLog(log, containment, work))
-  retention.expect(works)
-  const tenants = byTenant(targets).map((own) => {
-    const options = signedBy(work.store, own[0]?.credentials)
-    return { own, options, remote: new RemoteProbe(runtime, options, signal, work.opTimeoutMs) }
-  })
-  const checks = tenants.flatMap(({ own, remote }) => own.map((target) => ({ target, remote })))
-  // A folder that is written to may have to be created before it can be read.
-  for (const { target, remote } of checks.sort((a, b) => Number(b.target.writes) - Number(a.target.writes))) {
-    await attempt(async () => {
-      if (isDevice(target.uri) && (target.writes || target.blocks !== undefined)) {
-        return target.writes ? await runtime.devices.hold(target.uri, context) : runtime.devices.look(target.uri)
-      }
-      const folder = target.uri.endsWith('/') ? target.uri : parsePattern(target.uri).folder
-      if (kindOf(folder) === 'files') {
-        const watched = { what: 'The validation', uris: [folder], ms, stillMs: Math.max(ms, CHECK_MS_MIN), signal }
-        const probe = probeName(context, folder)
-        return await inThread(pool, watched, 'checkFolder', { ...target, uri: folder }, probe, containment)
-      }
-      checkAllowed(folder, containment)
-      if (!isRemote(folder)) return
-      if (!target.writes) return await remote.checkReads(asFolder(folder), sampleIn(folder, work, context))
 
-      const probe = retention.probe(remote, asFolder(folder), context)
-      warnings.push(await (target.credentials === undefined ? probe : probe.catch(adviseOtherOwner)))
-    }, target.uri)
+  /** Checks the plan's commands, fio jobs, stages and logs. */
+  async #checkStages(): Promise<void> {
+    const context = this.#context
+    const runtime = this.#runtime
+    const { containment } = runtime
+    const { commands, agents = [], jobs = [], works = [], logs = [] } = this.#work
+
+    for (const command of commands.slice(0, 1)) await this.#attempt(() => checkExecAllowed(command, containment))
+    for (const agent of agents.filter((name) => !context.agents.includes(name))) {
+      const fault = `A command of "during" runs on ${agent}, which isn't an agent of this run`
+      const advice = `Write "on" with one of ${context.agents.slice(0, 10).join(', ')}`
+      this.#failures.push({ error: new IoError('BAD_WORK', `${fault}. ${advice}`) })
+    }
+    for (const job of jobs) {
+      await this.#attempt(async () => {
+        await holdDevicesOf(placeJob(job, context, containment), context, runtime.devices)
+        const { version, warnings } = await checkJob(job, context, runtime, this.#signal)
+        this.#fioVersion = version
+        this.#warnings.push(...warnings)
+      })
+    }
+    for (const one of works) {
+      await this.#attempt(() => runtime.checkConsent(one, context, true))
+      await this.#attempt(() => runtime.runnerOf(one).check?.(one, context, runtime))
+    }
+    for (const log of logs) await this.#attempt(() => checkReplayLog(log, containment, this.#work))
   }
-  for (const { own, options, remote } of tenants) {
-    const folders = own.map(({ uri }) => uri)
-    warnings.push(...remote.notes, ...(await connectionWarnings(folders, runtime, options)))
+
+  async #checkTargets(): Promise<void> {
+    const { targets, store, opTimeoutMs } = this.#work
+    const tenants = byTenant(targets).map((own) => {
+      const options = signedBy(store, own[0]?.credentials)
+      return { own, options, remote: new RemoteProbe(this.#runtime, options, this.#signal, opTimeoutMs) }
+    })
+
+    const checks = tenants.flatMap(({ own, remote }) => own.map((target) => ({ target, remote })))
+    // A folder that is written to may have to be created before it can be read.
+    checks.sort((a, b) => Number(b.target.writes) - Number(a.target.writes))
+    for (const { target, remote } of checks) await this.#attempt(() => this.#checkTarget(target, remote), target.uri)
+
+    for (const { own, options, remote } of tenants) {
+      const folders = own.map(({ uri }) => uri)
+      this.#warnings.push(...remote.notes, ...(await connectionWarnings(folders, this.#runtime, options)))
+    }
   }
-  const uris = targets.map(({ uri }) => uri).filter((uri) => kindOf(uri) === 'files' && !isDevice(uri))
-  const stillMs = patienceOf(limitsOfUnmeasuredWork(work)).longCallMs
-  if (failures.length === 0 && uris.length > 0) {
-    const watched = { what: 'The check of free space', uris, ms, stillMs, signal }
-    await attempt(async () =>
-      warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context, containment.safeguards))),
-    )
+
+  async #checkTarget(target: ValidationWork['targets'][number], remote: RemoteProbe): Promise<unknown> {
+    const context = this.#context
+    const { containment, devices, pool, retention } = this.#runtime
+    if (isDevice(target.uri) && target.writes) return await devices.hold(target.uri, context)
+    if (isDevice(target.uri) && target.blocks !== undefined) return devices.look(target.uri)
+
+    const folder = target.uri.endsWith('/') ? target.uri : parsePattern(target.uri).folder
+    if (kindOf(folder) === 'files') {
+      const ms = patienceOf(this.#work).silenceMs
+      const watched = {
+        what: 'The validation',
+        uris: [folder],
+        ms,
+        stillMs: Math.max(ms, CHECK_MS_MIN),
+        signal: this.#signal,
+      }
+      const probe = probeName(context, folder)
+      return await inThread(pool, watched, 'checkFolder', { ...target, uri: folder }, probe, containment)
+    }
+
+    checkAllowed(folder, containment)
+    if (!isRemote(folder)) return
+    if (!target.writes) return await remote.checkReads(asFolder(folder), sampleIn(folder, this.#work, context))
+
+    const probe = retention.probe(remote, asFolder(folder), context)
+    this.#warnings.push(await (target.credentials === undefined ? probe : probe.catch(adviseOtherOwner)))
   }
-  if (failures.length === 0) {
-    const watched = { what: 'Locking the folders', uris, ms, stillMs, signal: runtime.closing }
-    const lock = () => locks.make(work, context, signal, (one) => runtime.markers.findOthers(one, context, signal))
-    await attempt(() => whileAnswering(watched, lock))
+
+  async #checkSpaceAndLock(): Promise<void> {
+    const work = this.#work
+    const context = this.#context
+    const signal = this.#signal
+    const { containment, pool, locks, markers, closing } = this.#runtime
+    const uris = work.targets.map(({ uri }) => uri).filter((uri) => kindOf(uri) === 'files' && !isDevice(uri))
+
+    if (uris.length > 0) {
+      await this.#attempt(async () => {
+        const watched = longWork('The check of free space', uris, work, signal)
+        this.#warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context, containment.safeguards)))
+      })
+    }
+    if (this.#failures.length > 0) return
+
+    const lock = () => locks.make(work, context, signal, (folder) => markers.findOthers(folder, context, signal))
+    await this.#attempt(() => whileAnswering(longWork('Locking the folders', uris, work, closing), lock))
   }
-  // Deno may hide the size of the memory.
-  const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
-  const deviceIds = context.agents.length > 1 ? runtime.devices.ids : []
-  const told = {
-    ...(fioVersion !== '' && { fioVersion }),
-    ...(deviceIds.length > 0 && { forInventory: { deviceIds } }),
-  }
-  const result = withCauses({ ...resultSince(startedAt), ...told }, [...warnings, ...limits])
-  return failures.length === 0 ? result : failResult(result, joinFailures(failures))
 }
 
 /** A tenant that only reads a folder may still be its owner, who prepares it. */

@@ -241,18 +241,15 @@ type Counts = Pick<Board, 'slotOf' | 'coarseOfLoads' | 'fine'>
 const openedCounts = new WeakMap<SharedArrayBuffer, Counts>()
 
 function openCounts(counts: SharedArrayBuffer, rows: number, loads: number): Counts {
-  let opened = openedCounts.get(counts)
-  if (opened === undefined) {
+  return openedCounts.getOrInsertComputed(counts, () => {
     const slotOf = new Float64Array(counts, 0, rows * BUCKETS)
     const startOf = (load: number): number => slotOf.byteLength + 8 * COARSE_OF_LOAD * load
     const coarseOfLoads = Array.from(
       { length: loads },
       (_, at) => new Float64Array(counts, startOf(at), COARSE_OF_LOAD),
     )
-    opened = { slotOf, coarseOfLoads, fine: new Float64Array(counts, startOf(loads)) }
-    openedCounts.set(counts, opened)
-  }
-  return opened
+    return { slotOf, coarseOfLoads, fine: new Float64Array(counts, startOf(loads)) }
+  })
 }
 
 /** Returns one board of each thread, so that the histograms that its lanes share are read only once. */

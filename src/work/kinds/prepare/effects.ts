@@ -10,3 +10,8 @@ export function effectsOfPrepare(work: PrepareWork): Effects {
   const folders = changedFolders(work)
   return { prepares: work, owns: { objects, trees, sharing, putUris: [] }, fills: folders, changes: folders }
 }
+
+/** Tells whether a prepare just assumes that its objects exist, and so neither looks for them nor writes any. */
+export function assumesObjects({ skipVerification, forceOverwrite }: PrepareWork): boolean {
+  return skipVerification && !forceOverwrite
+}

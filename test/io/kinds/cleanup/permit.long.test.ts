@@ -2,8 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { permitOf } from '../../../../src/io/engine/targets/permit.ts'
-import { removeObjects } from '../../../../src/io/engine/targets/permitted-objects.ts'
+import { permitOf, removeObjects } from '../../../../src/io/engine/targets/permit.ts'
 import { removeFolders } from '../../../../src/io/kinds/consistency/stage-folder.ts'
 import { FileRemoval } from '../../../../src/io/kinds/fio/removal.ts'
 import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
@@ -33,7 +32,7 @@ it('removes no file without a lease, and does not take that wait for silence', a
   const bases = [`file://${top}/`]
   const place = await openPlace({ ...runtime, bases, lanes: 1, size: 1, syncs: false, timeoutMs: 1000, store: {} })
   onTestFinished(place.close)
-  const fio = new FileRemoval(runtime.containment, lease, { ...patienceOf({}), longCallMs: 1000, signal })
+  const fio = new FileRemoval(runtime, { ...patienceOf({}), longCallMs: 1000, signal })
   expect(await fio.remove(files, [], { newestAt: -1, lives: [] })).toContain('is newer than the run')
 
   lease.renew(0)

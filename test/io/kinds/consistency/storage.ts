@@ -1,7 +1,7 @@
 /** A simulated storage. Each of its faults is either honest or a lie. */
 
 import type { Access, Lock, Outcome } from '../../../../src/io/kinds/consistency/access/access.ts'
-import type { Clock } from '../../../../src/io/kinds/consistency/caller.ts'
+import type { Clock } from '../../../../src/io/system/clock.ts'
 import type { Random } from '../../../../src/work/random.ts'
 
 export type Lie =

@@ -3,9 +3,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import type { Access } from '../../../../src/io/kinds/consistency/access/access.ts'
-import { Caller, type Clock } from '../../../../src/io/kinds/consistency/caller.ts'
+import { Caller } from '../../../../src/io/kinds/consistency/caller.ts'
 import { Leader } from '../../../../src/io/kinds/consistency/leader.ts'
 import { Peers } from '../../../../src/io/kinds/consistency/peers.ts'
+import type { Clock } from '../../../../src/io/system/clock.ts'
 import {
   PROMISES,
   type PromiseName,
@@ -116,7 +117,7 @@ export async function play(setting: Setting): Promise<Played> {
       tell: (report) => told.push(report),
       heard: () => [...new Map(told.map((one) => [one.agent, one])).values()],
       onRoundsEnd: () => {},
-      hasFaults: setting.hasCommands ? () => true : undefined,
+      ...(setting.hasCommands && { hasFaults: () => true }),
     })
     void leader.run().then(() => {
       const finished = leader.finish()

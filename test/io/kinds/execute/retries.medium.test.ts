@@ -1,7 +1,7 @@
 /** Operations that are repeated if the plan says so. */
 
 import { describe, expect, it } from 'vitest'
-import { retryPause } from '../../../../src/io/kinds/execute/retries.ts'
+import { retryPause } from '../../../../src/io/kinds/execute/error-limits.ts'
 import { Random } from '../../../../src/work/random.ts'
 import type { RetrySpec } from '../../../../src/work/types.ts'
 import { context, countOf, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { depthOf } from '../../../../src/io/kinds/fio/depth.ts'
+import { depthOf } from '../../../../src/io/kinds/fio/loads.ts'
 import type { FioDocument } from '../../../../src/io/kinds/fio/output.ts'
 import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
 

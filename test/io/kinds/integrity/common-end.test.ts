@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import type { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import type { Handover } from '../../../../src/io/engine/channel/handover.ts'
-import { missedMsOf } from '../../../../src/io/kinds/integrity/common-end.ts'
+import { missedMsOf } from '../../../../src/io/kinds/integrity/before-load.ts'
 import { now } from '../../../../src/io/system/clock.ts'
 import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
 import type { RunOptions, StageContext } from '../../../../src/work/types.ts'

@@ -1,7 +1,7 @@
 /** Answers that must not pass for an empty or complete listing, or for a success. */
 
 import { beforeEach, describe, expect, it } from 'vitest'
-import { listObjects } from '../../../../src/io/engine/targets/permitted-objects.ts'
+import { listObjects } from '../../../../src/io/engine/targets/permit.ts'
 import { SharedWalks } from '../../../../src/io/lanes/shared-walk.ts'
 import { probeWrites } from '../../../../src/io/stores/http/probe.ts'
 import type { HttpStore } from '../../../../src/io/stores/http/store.ts'

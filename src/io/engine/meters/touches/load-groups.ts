@@ -7,7 +7,7 @@ import { allBelow, numberAt } from '../../../../work/objects/selection.ts'
 import type { Skew } from '../../../../work/objects/skew.ts'
 import { hashHex } from '../../../../work/random.ts'
 import type { ExecuteWork, StageContext } from '../../../../work/types.ts'
-import type { Job } from '../../../lanes/jobs.ts'
+import type { LoadFiles } from '../../../lanes/jobs.ts'
 import { itemsOf, type LoadEntry, type LoadPart } from '../../../lanes/load/load.ts'
 import { ListedNames } from '../../../lanes/load/parts.ts'
 import { describeWorkload } from '../../../lanes/load/workload-load.ts'
@@ -21,8 +21,6 @@ import {
   samplesBelow,
 } from './groups.ts'
 import { groupsOfLog } from './log-groups.ts'
-
-export type LoadFiles = Pick<Job, 'context' | 'sources' | 'listings' | 'logPart'>
 
 /** Each band of a Zipf distribution ends at this many times its first rank. */
 const BAND_FACTOR = 4

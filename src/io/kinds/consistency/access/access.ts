@@ -3,9 +3,11 @@
  * would meet its own first attempt. Calls may run side by side, and each ends within the timeout.
  */
 
+import { codeOf, describeReason } from '../../../../shared/io-errors.ts'
 import type { Endpoint } from '../../../../work/kinds/consistency/data.ts'
-import type { Containment, OnStores } from '../../../../work/types.ts'
+import type { OnStores } from '../../../../work/types.ts'
 import type { Permit } from '../../../engine/targets/permit.ts'
+import type { StorageAccess } from '../../../stores/remote.ts'
 
 /**
  * `lost`: the name exists, the version has changed, or another has the lock; the call had no effect. `missing`: there is no such name.
@@ -76,14 +78,66 @@ export interface Access {
   close(): void
 }
 
-export interface AccessOptions extends OnStores {
+export interface AccessOptions extends OnStores, StorageAccess {
   /** Ends with a slash. */
   readonly base: string
   /** The stage's folder below it. Ends with a slash. */
   readonly folder: string
   readonly timeoutMs: number
-  readonly containment: Containment
-  /** See `StorageAccess`. */
-  readonly openUploads?: Int32Array
-  readonly endpoint: string | null
+}
+
+export const DONE: Outcome = { is: 'done', value: null }
+
+/** Returns the outcome of a call that failed or got no answer, and may still take effect. */
+export const unknown = (reason: string): Outcome<never> => ({ is: 'unknown', reason })
+const timedOut = (reason: string): Outcome<never> => ({ ...unknown(reason), hasTimedOut: true })
+
+/** Whether `name` is one of `kept`, or lies below one. */
+export function isKept(name: string, kept: ReadonlySet<string>): boolean {
+  const parts = name.split('/')
+  return parts.some((_, at) => {
+    const start = parts.slice(0, at + 1).join('/')
+    return kept.has(start) || kept.has(`${start}/`)
+  })
+}
+
+/** Runs calls to the storage with a timeout. It turns errors, late answers and the end of the stage into the outcome `unknown`. */
+export class Deadlines {
+  readonly #timeoutMs: number
+  readonly #running = new Set<(outcome: Outcome<never>) => void>()
+  #isClosed = false
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
+  }
+
+  /**
+   * Makes a call and returns its outcome. Never rejects. `onLate` gets a value that came too late for the caller. `isLimited`: false if the
+   * call needs no timeout, because it notices silence by itself.
+   */
+  run<Value>(
+    call: () => Promise<Outcome<Value>>,
+    { onLate, isLimited = true }: { onLate?: (value: Value) => void; isLimited?: boolean } = {},
+  ): Promise<Outcome<Value>> {
+    if (this.#isClosed) return Promise.resolve(unknown('the stage has ended'))
+    return new Promise((resolve) => {
+      const end = (outcome: Outcome<Value>): void => {
+        clearTimeout(timer)
+        if (this.#running.delete(end)) resolve(outcome)
+        else if (outcome.is === 'done') onLate?.(outcome.value)
+      }
+      const onTimeout = (): void => end(timedOut(`no answer within ${this.#timeoutMs} ms`))
+      const onError = (error: unknown): void =>
+        end((codeOf(error) === 'TIMED_OUT' ? timedOut : unknown)(describeReason(error)))
+      const timer = isLimited ? setTimeout(onTimeout, this.#timeoutMs) : undefined
+      this.#running.add(end)
+      Promise.try(call).then(end, onError)
+    })
+  }
+
+  /** Ends all running and later calls as `unknown`. */
+  close(): void {
+    this.#isClosed = true
+    for (const end of [...this.#running]) end(unknown('the storage did not answer before the stage ended'))
+  }
 }

@@ -14,8 +14,7 @@ import { now } from '../../../system/clock.ts'
 import { checkAllowed } from '../../../system/containment.ts'
 import { moduleAdvice, native } from '../../../system/native.ts'
 import { systemError } from '../../../system/system-error.ts'
-import type { LockKind, Outcome } from './access.ts'
-import { DONE, isKept, unknown } from './outcomes.ts'
+import { DONE, isKept, type LockKind, type Outcome, unknown } from './access.ts'
 
 export type FileCalls = typeof calls
 

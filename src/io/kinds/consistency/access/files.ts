@@ -1,15 +1,12 @@
-/** The calls on files. Threads make them, see file-worker.ts. */
-
-import { readFileSync } from 'node:fs'
-import { codeOf, IoError, messageOf, orElse } from '../../../../shared/io-errors.ts'
+import { codeOf, IoError, messageOf } from '../../../../shared/io-errors.ts'
 import { parseUri } from '../../../../shared/uri.ts'
 import type { Endpoint } from '../../../../work/kinds/consistency/data.ts'
 import { FileThread } from '../../../stores/file-thread.ts'
 import { mountOf, optionsAboutLimits } from '../../../stores/mounts.ts'
 import { within } from '../../../system/clock.ts'
-import type { Access, AccessOptions, Lock, LockKind, Outcome } from './access.ts'
+import { bootId, hostName } from '../../../system/environment.ts'
+import { type Access, type AccessOptions, Deadlines, type Lock, type LockKind, type Outcome } from './access.ts'
 import type { FileCalls } from './file-worker.ts'
-import { Deadlines, hostName } from './outcomes.ts'
 
 /** More threads start while all are busy. Each takes about 10 MB, and 0.2 s of CPU time to start. */
 const THREADS_MIN = 2
@@ -55,38 +52,33 @@ export async function openFiles({ base, folder, timeoutMs, containment }: Access
     const release = () => deadlines.run(() => thread.call('release', root, outcome.value))
     return { is: 'done', value: { write, release } }
   }
-  try {
-    await Promise.all(Array.from({ length: THREADS_MIN }, start))
-    return {
-      endpoint: endpointOf(base, await resolved(leastBusy(), path)),
-      storage: 'files',
-      makeFolder: (name) => deadlines.run(() => leastBusy().call('makeFolder', root, name)),
-      create: (name, contents, at = 0) => deadlines.run(() => leastBusy().call('create', root, at, name, contents)),
-      createFolder: (name, at = 0) => deadlines.run(() => leastBusy().call('createFolder', root, at, name)),
-      write: (...args) => deadlines.run(() => leastBusy().call('write', root, ...args)),
-      replace: (name, contents, at = 0) => deadlines.run(() => leastBusy().call('replace', root, at, name, contents)),
-      swap: async () => ({ is: 'refused', reason: 'only object storage has this call' }),
-      append: (name, records, at = 0) => deadlines.run(() => leastBusy().call('append', root, at, name, records)),
-      read: (name, at = 0) => deadlines.run(() => leastBusy().call('read', root, at, name)),
-      lock: (name, kind, at = 0) =>
-        deadlines.run(
-          () => lock(name, kind, at),
-          (late) => void late.release(),
-        ),
-      list: (name) => deadlines.run(() => leastBusy().call('list', root, name)),
-      remove: (name) => deadlines.run(() => leastBusy().call('remove', root, name)),
-      removeFolder: (name) => deadlines.run(() => leastBusy().call('removeFolder', root, name)),
-      removeAll: (except, permit) =>
-        deadlines.run(
-          () => leastBusy().callWhileMoving(timeoutMs, 'removeAll', root, [...except], permit),
-          undefined,
-          false,
-        ),
-      close,
-    }
-  } catch (error) {
-    close()
-    throw error
+
+  using opening = new DisposableStack()
+  opening.defer(close)
+  await Promise.all(Array.from({ length: THREADS_MIN }, start))
+  const endpoint = endpointOf(base, await resolved(leastBusy(), path))
+  opening.move()
+
+  return {
+    endpoint,
+    storage: 'files',
+    makeFolder: (name) => deadlines.run(() => leastBusy().call('makeFolder', root, name)),
+    create: (name, contents, at = 0) => deadlines.run(() => leastBusy().call('create', root, at, name, contents)),
+    createFolder: (name, at = 0) => deadlines.run(() => leastBusy().call('createFolder', root, at, name)),
+    write: (...args) => deadlines.run(() => leastBusy().call('write', root, ...args)),
+    replace: (name, contents, at = 0) => deadlines.run(() => leastBusy().call('replace', root, at, name, contents)),
+    swap: async () => ({ is: 'refused', reason: 'only object storage has this call' }),
+    append: (name, records, at = 0) => deadlines.run(() => leastBusy().call('append', root, at, name, records)),
+    read: (name, at = 0) => deadlines.run(() => leastBusy().call('read', root, at, name)),
+    lock: (name, kind, at = 0) => deadlines.run(() => lock(name, kind, at), { onLate: (late) => void late.release() }),
+    list: (name) => deadlines.run(() => leastBusy().call('list', root, name)),
+    remove: (name) => deadlines.run(() => leastBusy().call('remove', root, name)),
+    removeFolder: (name) => deadlines.run(() => leastBusy().call('removeFolder', root, name)),
+    removeAll(except, permit) {
+      const remove = () => leastBusy().callWhileMoving(timeoutMs, 'removeAll', root, [...except], permit)
+      return deadlines.run(remove, { isLimited: false })
+    },
+    close,
   }
 }
 
@@ -101,7 +93,7 @@ function resolved(thread: Thread, path: string): Promise<string> {
 /** Containers and bind mounts share the kernel's boot ID and the number of the device, as they share caches and locks. */
 function endpointOf(base: string, path: string): Endpoint {
   const host = hostName()
-  const kernel = orElse(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), host)
+  const kernel = bootId() || host
   const mount = mountOf(path)
   const options = mount === null ? [] : optionsAboutLimits(mount)
   const endpoint = { base, host, through: `${kernel} ${mount?.number ?? ''}`, fileSystem: mount?.fileSystem ?? '' }

@@ -2,8 +2,7 @@
 
 import { causeCodeOf } from '../../../../shared/io-errors.ts'
 import { supports } from '../../../../shared/schemes.ts'
-import { type Permit, untilPermitted } from '../../../engine/targets/permit.ts'
-import { listObjects, removeObjects } from '../../../engine/targets/permitted-objects.ts'
+import { listObjects, type Permit, removeObjects, untilPermitted } from '../../../engine/targets/permit.ts'
 import { openMeasuredRemote } from '../../../engine/tasks/measured-remote.ts'
 import type { HttpResponse } from '../../../stores/http/operation.ts'
 import { provideBucket } from '../../../stores/http/probe.ts'
@@ -13,8 +12,8 @@ import { serversOf, settingsFor } from '../../../stores/remote.ts'
 import type { Store } from '../../../stores/types.ts'
 import { now, sleep } from '../../../system/clock.ts'
 import { checkAllowed } from '../../../system/containment.ts'
-import type { Access, AccessOptions, Outcome } from './access.ts'
-import { Deadlines, DONE, hostName, isKept, unknown } from './outcomes.ts'
+import { hostName } from '../../../system/environment.ts'
+import { type Access, type AccessOptions, Deadlines, DONE, isKept, type Outcome, unknown } from './access.ts'
 
 const ID_HEADERS = ['x-amz-request-id', 'x-ms-request-id', 'x-guploader-uploadid']
 const ID_CHARS_MAX = 200
@@ -48,15 +47,13 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
     limits: { opTimeoutMs: timeoutMs },
     retries: false,
   })
-  let store: HttpStore
-  try {
-    store = remote.open(base + folder)
-    // The requests report a name without an address.
-    await remote.lookUp()
-  } catch (error) {
-    remote.close()
-    throw error
-  }
+  using opening = new DisposableStack()
+  opening.defer(() => remote.close())
+  const store = remote.open(base + folder)
+  // The requests report a name without an address.
+  await remote.lookUp()
+  opening.move()
+
   const deadlines = new Deadlines(timeoutMs)
   const onlyFiles = async (): Promise<Outcome<never>> => ({ is: 'refused', reason: 'only file systems have this call' })
   const noVersion: Outcome = { is: 'refused', reason: `the answer to a get has no ${store.versionHeader}` }
@@ -90,7 +87,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
     read: (name) => deadlines.run(() => read(store, name, bare)),
     list: (name) => deadlines.run(() => list(store, name)),
     remove: (name) => deadlines.run(async () => outcomeOf(await store.deleteOne(name, isThrottled), null)),
-    removeAll: (except, permit) => deadlines.run(() => removeAll(store, except, permit), undefined, false),
+    removeAll: (except, permit) => deadlines.run(() => removeAll(store, except, permit), { isLimited: false }),
     createFolder: onlyFiles,
     removeFolder: onlyFiles,
     append: onlyFiles,
