@@ -71,6 +71,8 @@ export { AGENTS_MAX, OUT_DEFAULT, PORT_DEFAULT, type Rule } from './common-flags
 export const QUICKSTART = fileURLToPath(new URL('../../../examples/quickstart.yaml', import.meta.url))
 
 const resume = optional('RESULTS', path, 'continue the interrupted run of this result folder; needs no plan')
+// Rules that `run` and `submit` share. `Rule` says how to read them.
+
 const resumesAlone = {
   given: ['resume'],
   with: ['plan', 'set', 'attach', 'cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],

@@ -1,4 +1,4 @@
-/** How a command is declared, and the flags, rules and notes that several commands have. */
+/** `command` declares a command. The rest are the flags, rules and notes that several commands share. */
 
 import { z } from 'zod'
 import { settingText } from '../../plan/language/set-flag.ts'
@@ -24,9 +24,8 @@ import {
   url,
 } from './flags.ts'
 
-/** Flags that don't go together: an error if one of `given` is there, and one of `with`, but none of `without`. */
+/** Refuses a command line that has one of the flags in `given`, and one in `with`, but none in `without`. A missing list doesn't count. */
 export interface Rule<K extends string = string> {
-  /** Missing: always. */
   readonly given?: readonly K[]
   readonly with?: readonly K[]
   readonly without?: readonly K[]
@@ -214,7 +213,7 @@ export const settings = (help: string) => repeatable('KEY=VALUE', setting, help)
 export const set = settings(
   'override a key of the plan, such as duration=10s or stages.mixed.concurrency=64; may be repeated. stages.*.duration=10s changes every stage that has a duration',
 )
-export const setForRequests = settings(
+const setForRequests = settings(
   'set a key for all requests to object storage, as in --set encryption=sse-kms or --set headers.NAME=VALUE, or keep_free or require_mount; may be repeated',
 )
 export const cleanupRun = optional(
@@ -388,6 +387,18 @@ export function hostRules<const K extends string>(sshFlags: readonly K[], attach
     { given: ['mount'], without: volumes, error: '--mount needs --claim or --storage-class' },
   ] as const
 }
+
+/** Declares the last flags of a command that makes its own plan: where its agents run, and what they get. */
+export const placing = (helpOnAgents: string) => ({
+  set: setForRequests,
+  ...hosts,
+  port,
+  agents: agents(helpOnAgents),
+  secretFile,
+  envFile,
+  endpoint,
+  ...launching,
+})
 
 export const exitCodes =
   'Exit codes: 0 completed; 1 aborted or failed; 2 bad usage or plan; 3 quorum lost; 4 no peer found, or busy ' +

@@ -1,4 +1,7 @@
-/** What a flag is, and the values that flags take. Pure. */
+/**
+ * Declares flags, and the kinds of values that they take. A flag is a zod schema that parses its text. Its help and traits are kept beside
+ * the schema, in a registry that only `describeFlag` reads. Pure.
+ */
 
 import { z } from 'zod'
 import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
@@ -82,6 +85,7 @@ export interface Traits {
   readonly sweep?: Sweep
 }
 
+/** All that is known about a flag, besides its schema. */
 export interface About extends Traits {
   /** Placeholder of the value, which also says what shells complete; null for a switch. */
   readonly value: string | null
@@ -99,7 +103,7 @@ export interface About extends Traits {
 
 type Printer = (value: unknown) => string
 
-const table = z.registry<About>()
+const aboutFlags = z.registry<About>()
 const printers = z.registry<{ readonly print: Printer }>()
 
 /**
@@ -123,7 +127,7 @@ function printerOf(type: z.core.$ZodType): Printer {
  */
 export function flag<T extends z.ZodType>(value: string | null, type: T, help = '', traits: Traits = {}): T {
   const own = type.clone()
-  table.add(own, { ...traits, value, help, print: printerOf(type) })
+  aboutFlags.add(own, { ...traits, value, help, print: printerOf(type) })
   return own
 }
 
@@ -180,7 +184,7 @@ export function furtherOperands<T extends z.ZodType>(value: string, type: T, mar
     .max(REPEATS_MAX - 1, `there can be at most ${REPEATS_MAX}`)
     .readonly()
     .default([])
-  table.add(own, { value, help: '', mark })
+  aboutFlags.add(own, { value, help: '', mark })
   return own
 }
 
@@ -190,7 +194,7 @@ export function furtherOperands<T extends z.ZodType>(value: string, type: T, mar
  */
 export function flagWithOperands<T extends z.ZodType>(value: string, type: T, help: string) {
   const own = z.array(type).readonly().default([])
-  table.add(own, { value, help, takesOperands: true })
+  aboutFlags.add(own, { value, help, takesOperands: true })
   return own
 }
 
@@ -204,7 +208,7 @@ export function toggle(help: string, traits?: Traits) {
  */
 export function toggleOr<const Word extends string>(word: Word, help: string, traits?: Traits) {
   const own = z.union([z.boolean(), z.literal(word), z.stringbool()]).default(false)
-  table.add(own, { ...traits, value: null, help, words: [word, 'true', 'false'] })
+  aboutFlags.add(own, { ...traits, value: null, help, words: [word, 'true', 'false'] })
   return own
 }
 
@@ -218,7 +222,7 @@ export function flagName(option: string): string {
  * required or repeatable.
  */
 export function describeFlag([key, type]: [string, z.ZodType]) {
-  const about: About = table.get(type) ?? { value: null, help: '' }
+  const about: About = aboutFlags.get(type) ?? { value: null, help: '' }
   const missing = type.safeParse(undefined)
   return {
     key,
@@ -283,6 +287,12 @@ export function count(most: number, least = 1) {
     (text) => (/,[1-9]/.test(text) ? undefined : parseCount(text)),
     'must be a whole number, without commas or a unit',
   ).refine((value) => value >= least && value <= most, `must be between ${least} and ${most}`)
+}
+
+/** Makes a `transform` of a schema fail with this message. */
+export function refuse(context: z.RefinementCtx, message: string): never {
+  context.addIssue({ code: 'custom', message })
+  return z.NEVER
 }
 
 function quantity(parse: (text: string) => number | undefined, message: string) {

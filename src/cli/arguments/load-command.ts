@@ -1,4 +1,4 @@
-/** The flags of `paceline load`, and those of other tools that mean the same. */
+/** Declares `paceline load`: its flags and help, and the flags of other tools that mean the same. `Traits` in flags.ts explains the rows. */
 
 import { ACTIONS_MAX } from '../../work/timed-command.ts'
 import {
@@ -49,6 +49,8 @@ import { timedCommand } from './timed-command.ts'
 
 const HOUR_MS = 3_600_000
 const WEEK_MS = 7 * 24 * HOUR_MS
+
+const NEEDS_THIS_COMMAND = { flag: 'detach', advice: 'This command runs it, so it has to stay' }
 
 /** One row for each operand and flag, in the order of a printed line. */
 const options = {
@@ -187,7 +189,7 @@ const options = {
     'run this shell command on this machine before each measured step and repeat, such as a script that drops caches on the servers. If it fails, the run ends',
     {
       decides: 'measurement',
-      excludes: [{ flag: 'detach', advice: 'This command runs it, so it has to stay' }],
+      excludes: [NEEDS_THIS_COMMAND],
       planKeys: [{ key: 'before', isSettable: true }],
     },
   ),
@@ -198,7 +200,7 @@ const options = {
     ACTIONS_MAX,
     {
       decides: 'measurement',
-      excludes: [{ flag: 'detach', advice: 'This command runs it, so it has to stay' }],
+      excludes: [NEEDS_THIS_COMMAND],
       planKeys: [{ key: 'during', isSettable: true }],
     },
   ),

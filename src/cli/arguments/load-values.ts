@@ -1,4 +1,4 @@
-/** The phases and the lists of `paceline load`. Pure. */
+/** Parses the values of `paceline load`: its phases, and the lists of its flags. Each export is the schema of one kind of value. Pure. */
 
 import { z } from 'zod'
 import { expandEndpoints } from '../../plan/language/endpoints.ts'
@@ -10,7 +10,7 @@ import { DEPTH_MAX } from '../../work/limits.ts'
 import { type OpName, WORKLOAD_OPS } from '../../work/operations.ts'
 import { type BlockSize, blockBytesIn, blockSizeText, isMixText, parseBlockMix } from './block-sizes.ts'
 import { AGENTS_MAX } from './common-flags.ts'
-import { count, path, printedAs, url } from './flags.ts'
+import { count, path, printedAs, refuse, url } from './flags.ts'
 
 export type LoadOp = OpName | 'randread' | 'randwrite' | 'multi_delete'
 /** One operation, or a mix. */
@@ -34,16 +34,14 @@ const OTHER_PHASES: ReadonlyMap<string, string> = new Map([
   ['unlink', 'delete'],
 ])
 
-function refuse(context: z.RefinementCtx, message: string): never {
-  context.addIssue({ code: 'custom', message })
-  return z.NEVER
-}
+/** `get`, `get:70` or `get:0.5%`. */
+const WEIGHTED_OP = /^([a-z_-]+)(?::(\d{1,6}(?:\.\d{1,3})?)%?)?$/
 
 export const phase = path.transform((text, context): Phase => {
   const entries: Phase[number][] = []
 
   for (const part of text.toLowerCase().split(',')) {
-    const [, word = '', weight] = /^([a-z_-]+)(?::(\d{1,6}(?:\.\d{1,3})?)%?)?$/.exec(part.trim()) ?? []
+    const [, word = '', weight] = WEIGHTED_OP.exec(part.trim()) ?? []
     if (word === '') {
       const advice = text.includes('/')
         ? 'Targets come before the phases, and --allow takes one path'

@@ -2,21 +2,9 @@
 
 import { z } from 'zod'
 import { shortSizeText } from '../../shared/quantities.ts'
-import { type BlockSize, blockSizeText } from './block-sizes.ts'
-import { flagName, path, place, printedAs } from './flags.ts'
-import { blockSizes, concurrencies, objectCount, type Phase, phase, phaseText, rates, sizes } from './load-values.ts'
-
-/** Its fields mean what those of a line mean. Null: not given. */
-export interface Neighbour {
-  readonly target: string | null
-  readonly phase: Phase
-  readonly size: readonly number[] | null
-  readonly count: number | null
-  readonly blockSize: readonly BlockSize[] | null
-  readonly concurrency: readonly number[] | null
-  readonly ioRate: readonly (string | number)[] | null
-  readonly sync: boolean | 'end'
-}
+import { blockSizeText } from './block-sizes.ts'
+import { flagName, path, place, printedAs, refuse } from './flags.ts'
+import { blockSizes, concurrencies, objectCount, phase, phaseText, rates, sizes } from './load-values.ts'
 
 const flags = {
   size: sizes.nullable().default(null),
@@ -31,6 +19,9 @@ const flags = {
 export const NEIGHBOUR_FLAGS = Object.keys(flags) as readonly (keyof typeof flags)[]
 
 const fields = z.object({ target: place.nullable(), phase, ...flags })
+/** Its fields mean what those of a line mean. Null: not given. */
+export type Neighbour = Readonly<z.output<typeof fields>>
+
 const EXAMPLE = "'write --block-size 1m --io-rate 200MiB/s'"
 /** Quotes keep the spaces of a path. */
 const WORD = /"([^"]*)"(?!\S)|'([^']*)'(?!\S)|\S+/g
@@ -38,10 +29,7 @@ const WORD = /"([^"]*)"(?!\S)|'([^']*)'(?!\S)|\S+/g
 export const neighbour = printedAs(
   path.transform((text, context): Neighbour => {
     const read = readNeighbour(text)
-    if (typeof read !== 'string') return read
-
-    context.addIssue({ code: 'custom', message: read })
-    return z.NEVER
+    return typeof read === 'string' ? refuse(context, read) : read
   }),
   neighbourText,
 )

@@ -1,4 +1,4 @@
-/** argv -> command. Pure: reads no file, looks at no network. */
+/** Parses the arguments into a command, by the table of commands. Its errors suggest what the user may have meant. Pure. */
 
 import { parseArgs } from 'node:util'
 import { PacelineError, usageError } from '../../shared/errors.ts'
@@ -10,7 +10,8 @@ import { adviceOnOtherFlag } from './load-command.ts'
 import { adviceOnOwnFlag, faultOfSetting, type KeySetting, settingsOfFlag } from './set-keys.ts'
 import { noteOnValue } from './value-notes.ts'
 
-type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
+/** The texts of a command line by the keys of their options, before the schema has parsed them. */
+type Values = Record<string, string | boolean | string[] | undefined>
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** The first words of each agent that a command starts. */
@@ -59,7 +60,7 @@ export function notesOnValues([name, ...rest]: readonly string[], env: Environme
   const spec = COMMANDS.find((command) => command.name === name)
   if (spec === undefined) return []
 
-  const values = tokenize(spec, withWordsJoined(spec, rest), env)
+  const values = valuesOf(spec, rest, env)
   return spec.flags.flatMap((flag) =>
     [values[flag.key] ?? []].flat().flatMap((text) => noteOnValue(flag, String(text))),
   )
@@ -94,13 +95,11 @@ function unknownCommand(word: string): PacelineError {
 }
 
 function readCommand(spec: CommandSpec, argv: readonly string[], env: Environment): Command {
-  const values = tokenize(spec, withWordsJoined(spec, argv), env)
+  const values = valuesOf(spec, argv, env)
   const parsed = spec.schema.safeParse(values)
   if (!parsed.success) {
     const [issue] = parsed.error.issues
-    const flag = spec.flags.find(({ key }) => key === issue?.path[0])
-    const operand = spec.operands.find(({ key }) => key === issue?.path[0]) ?? spec.operand
-    throw usageError(`${flag === undefined ? operand?.value?.replace('...', '') : `--${flag.name}`}: ${issue?.message}`)
+    throw usageError(`${shownName(spec, issue?.path[0])}: ${issue?.message}`)
   }
   const broken = spec.rules.find((rule) => isBroken(rule, values))
   if (broken !== undefined) throw usageError(broken.error)
@@ -126,56 +125,79 @@ function isBroken(rule: Rule, values: Values): boolean {
   return (given === undefined || hasAny(given)) && (others === undefined || hasAny(others)) && !hasAny(without ?? [])
 }
 
-/** Splits argv into the operand and flags, by option. Throws on unknown ones. */
-function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment): Values {
-  const { name: command, flags, operand, operands } = spec
-  const options: Record<string, { type: 'string' | 'boolean' }> = {}
-  for (const { name, value } of flags) options[name] = { type: value === null ? 'boolean' : 'string' }
-  const { tokens } = parseArgs({ args: [...argv], options, strict: false, allowPositionals: true, tokens: true })
-  const values: Record<string, string | boolean | string[]> = {}
-  const add = (key: string, value: unknown): void => {
-    const list = values[key]
-    if (Array.isArray(list)) list.push(String(value))
-    else values[key] = [String(value)]
-  }
-  const taker = flags.find(
-    (one) => one.takesOperands && tokens.some((token) => 'name' in token && token.name === one.name),
-  )
-  for (const token of tokens) {
-    if (token.kind === 'option-terminator') continue
-    if (token.kind === 'positional') {
-      if (operand === null) throw usageError(`paceline ${command} takes no operand: got "${token.value}"`)
-      const next = operandFor(token.value, spec, values)
-      if (next === undefined) {
-        if (taker === undefined) {
-          throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
-        }
-        add(taker.key, values[operand.key])
-      }
-      if (next?.repeatable) add(next.key, token.value)
-      else values[(next ?? operand).key] = token.value
-      continue
-    }
-    const flag = flags.find(({ name }) => token.rawName === `--${name}`)
-    if (flag === undefined) throw unknownFlag(spec, argv, token)
-    const value = flagValue(flag, token.value)
-    if (flag.key === 'set') checkSetting(spec, String(value))
-    if (flag.repeatable) add(flag.key, value)
-    else if (values[flag.key] === undefined) values[flag.key] = value
-    else throw usageError(`--${flag.name} was given twice`)
-  }
-  if (taker !== undefined && operand !== null) values[operand.key] ??= [values[taker.key]].flat().at(-1) ?? ''
-  for (const { key, env: variable = '' } of flags) {
-    const fromEnv = env[variable] ?? ''
-    if (fromEnv !== '') values[key] ??= fromEnv
-  }
-  const missing = [...flags, ...(operand === null ? [] : [operand])].find(
-    ({ key, required }) => required && values[key] === undefined,
-  )
-  if (missing === undefined) return values
-  throw usageError(`${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
+/** Returns the name of an option as errors show it: "--size" for a flag, and "TARGET" for an operand. */
+function shownName({ flags, operands }: CommandSpec, key: unknown): string | undefined {
+  const flag = flags.find((one) => one.key === key)
+  if (flag !== undefined) return `--${flag.name}`
+
+  const operand = operands.find((one) => one.key === key) ?? operands[0]
+  return operand?.value?.replace('...', '')
 }
 
+/** Sorts the words into operands and flags, and adds the flags that the environment gives. Throws for unknown and missing ones. */
+function valuesOf(spec: CommandSpec, typed: readonly string[], env: Environment): Values {
+  const { flags, operand } = spec
+  const args = withWordsJoined(spec, typed)
+  const options: Record<string, { type: 'string' | 'boolean' }> = {}
+  for (const { name, value } of flags) options[name] = { type: value === null ? 'boolean' : 'string' }
+  const { tokens } = parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true })
+
+  const typedNames = tokens.flatMap((token) => (token.kind === 'option' ? token.name : []))
+  const collector = flags.find(({ name, takesOperands }) => takesOperands && typedNames.includes(name))
+
+  const values: Values = {}
+  for (const token of tokens) {
+    if (token.kind === 'positional') addOperand(values, token.value, spec, collector)
+    if (token.kind !== 'option') continue
+
+    const flag = flags.find(({ name }) => token.rawName === `--${name}`)
+    if (flag === undefined) throw unknownFlag(spec, args, token)
+    addFlag(values, flag, flagValue(flag, token.value), spec)
+  }
+
+  // `--compare DIR` needs no operand: its last value serves as one.
+  if (collector !== undefined && operand !== null) values[operand.key] ??= [values[collector.key]].flat().at(-1) ?? ''
+  for (const { key, env: variable } of flags) {
+    if (variable !== undefined && env[variable]) values[key] ??= env[variable]
+  }
+
+  const isMissing = ({ key, required }: FlagSpec): boolean => required && values[key] === undefined
+  const missing = flags.find(isMissing)
+  if (missing !== undefined) throw usageError(`${spec.name} needs --${missing.name} ${missing.value}`)
+  if (operand !== null && isMissing(operand)) throw usageError(`${spec.name} needs ${operand.value}`)
+  return values
+}
+
+/** `collector`: the given flag that takes surplus operands, such as `--compare`. */
+function addOperand(values: Values, word: string, spec: CommandSpec, collector: FlagSpec | undefined): void {
+  const { name, operand, operands } = spec
+  if (operand === null) throw usageError(`paceline ${name} takes no operand: got "${word}"`)
+
+  const next = operandFor(word, spec, values)
+  if (next?.repeatable) append(values, next.key, word)
+  else if (next !== undefined) values[next.key] = word
+  else if (collector !== undefined) {
+    append(values, collector.key, String(values[operand.key]))
+    values[operand.key] = word
+  } else throw usageError(`paceline ${name} takes one ${operands.at(-1)?.value}: got "${word}" as well`)
+}
+
+function addFlag(values: Values, flag: FlagSpec, value: string | boolean, spec: CommandSpec): void {
+  const fault = flag.key === 'set' ? faultOfSetting(spec, String(value)) : null
+  if (fault !== null) throw usageError(fault)
+
+  if (flag.repeatable) append(values, flag.key, String(value))
+  else if (values[flag.key] === undefined) values[flag.key] = value
+  else throw usageError(`--${flag.name} was given twice`)
+}
+
+function append(values: Values, key: string, word: string): void {
+  const list = values[key]
+  if (Array.isArray(list)) list.push(word)
+  else values[key] = [word]
+}
+
+/** Returns the operand that takes this word; undefined if all have their values. */
 function operandFor(word: string, { operands }: CommandSpec, values: Values): FlagSpec | undefined {
   return operands.find(({ key, repeatable, mark }, at) => {
     if (mark === undefined) return repeatable || values[key] === undefined
@@ -197,11 +219,6 @@ function flagValue({ name, value: placeholder, words }: FlagSpec, value: string 
   if (value.startsWith('--'))
     throw usageError(`--${name} needs a value: --${name} ${placeholder}, got "${value}"${advice}`)
   return value
-}
-
-function checkSetting(spec: CommandSpec, word: string): void {
-  const fault = faultOfSetting(spec, word)
-  if (fault !== null) throw usageError(fault)
 }
 
 /** `argv`: the words after the command's name. `index`: the flag's place among them. `value`: what follows its "=". */

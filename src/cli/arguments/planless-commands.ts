@@ -1,22 +1,8 @@
-/** The commands that make their own plan. */
+/** Declares `profile`, `check` and `diagnose`, the commands that make their own plan: their flags, rules and help. */
 
 import { z } from 'zod'
 import { PROMISES } from '../../work/kinds/table.ts'
-import {
-  agents,
-  allow,
-  command,
-  endpoint,
-  envFile,
-  exitCodes,
-  hostRules,
-  hosts,
-  launching,
-  lingerAlone,
-  port,
-  secretFile,
-  setForRequests,
-} from './common-flags.ts'
+import { allow, command, exitCodes, hostRules, lingerAlone, placing } from './common-flags.ts'
 import { count, duration, flag, optional, path, place, repeatable, size, toggle } from './flags.ts'
 
 const runTime = duration.refine((ms) => ms >= 1000 && ms <= 86_400_000, 'must be between 1s and 24h')
@@ -67,14 +53,7 @@ export const profile = command({
     ),
     buffered: toggle('use buffered I/O, as with file://. Writes are synced, and the cache is dropped before reads'),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
-    set: setForRequests,
-    ...hosts,
-    port,
-    agents: agents('number of local agents (default: 1) or pods (default: 3)'),
-    secretFile,
-    envFile,
-    endpoint,
-    ...launching,
+    ...placing('number of local agents (default: 1) or pods (default: 3)'),
   },
   rules: [lingerAlone, ...hostRules([])],
   notes: [
@@ -106,11 +85,7 @@ export const check = command({
     oneMount: toggle(
       "check one mount of a network or FUSE file system on one host, although that can't show what is safe between hosts",
     ),
-    set: setForRequests,
-    ...hosts,
-    port,
-    agents: agents('number of local agents or pods (default: 3)'),
-    ...{ secretFile, envFile, endpoint, ...launching },
+    ...placing('number of local agents or pods (default: 3)'),
   },
   rules: [
     lingerAlone,
@@ -146,11 +121,7 @@ export const diagnose = command({
       'size of the large reads and writes (default: 1MiB)',
     ),
     concurrency: flag('N', count(1024).prefault('16'), 'queue depth of each agent (default: 16)'),
-    set: setForRequests,
-    ...hosts,
-    port,
-    agents: agents('number of local agents or pods (default: 3)'),
-    ...{ secretFile, envFile, endpoint, ...launching },
+    ...placing('number of local agents or pods (default: 3)'),
   },
   rules: [lingerAlone, ...hostRules([])],
   notes: [

@@ -3,22 +3,8 @@
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { parseWindow } from '../../shared/time-window.ts'
-import {
-  agents,
-  command,
-  endpoint,
-  envFile,
-  file,
-  hostRules,
-  hosts,
-  json,
-  launching,
-  lingerAlone,
-  port,
-  secretFile,
-  setForRequests,
-} from './common-flags.ts'
-import { flag, flagWithOperands, optional, path, place, repeatable, share, toggle } from './flags.ts'
+import { command, file, hostRules, json, lingerAlone, placing } from './common-flags.ts'
+import { flag, flagWithOperands, optional, path, place, refuse, repeatable, share, toggle } from './flags.ts'
 
 /** The folder of the plans that `--for` knows by name. */
 export const REQUIREMENTS = fileURLToPath(new URL('../../../examples/requirements/', import.meta.url))
@@ -28,10 +14,7 @@ const timeWindow = z
   .max(200, 'is too long')
   .transform((text, context) => {
     const window = parseWindow(text)
-    if (typeof window !== 'string') return window
-
-    context.addIssue({ code: 'custom', message: window })
-    return z.NEVER
+    return typeof window === 'string' ? refuse(context, window) : window
   })
 
 const junit = file('also write the record as JUnit XML, with a test case for each limit or promise')
@@ -49,11 +32,7 @@ export const accept = command({
     ),
     list: toggle('show the requirements that come with Paceline, each with its source'),
     junit,
-    set: setForRequests,
-    ...hosts,
-    port,
-    agents: agents("number of local agents or pods (default: the number in each requirement's plan, or 3)"),
-    ...{ secretFile, envFile, endpoint, ...launching },
+    ...placing("number of local agents or pods (default: the number in each requirement's plan, or 3)"),
   },
   rules: [
     { given: ['list'], with: ['target', 'for', 'junit'], error: '--list: takes no TARGET, --for or --junit' },

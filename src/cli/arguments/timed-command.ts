@@ -1,8 +1,7 @@
 /** The value of `--during`: a time and a shell command, as in '10s ./restart.sh'. Pure. */
 
-import { z } from 'zod'
 import { durationText, parseDuration } from '../../shared/quantities.ts'
-import { printedAs } from './flags.ts'
+import { printedAs, refuse } from './flags.ts'
 import { shellText } from './load-values.ts'
 
 export interface TimedShellCommand {
@@ -18,8 +17,7 @@ export const timedCommand = printedAs(
     if (atMs !== undefined && text !== undefined) return { atMs, text }
 
     // The value may have a password, so the message doesn't repeat it.
-    context.addIssue({ code: 'custom', message: "needs a time and a command in one word, such as '10s ./restart.sh'" })
-    return z.NEVER
+    return refuse(context, "needs a time and a command in one word, such as '10s ./restart.sh'")
   }),
   ({ atMs, text }) => `${timeText(atMs)} ${text}`,
 )

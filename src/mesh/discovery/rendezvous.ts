@@ -5,6 +5,7 @@ import { existsSync, type FSWatcher, lstatSync, readFileSync, rmSync, watch } fr
 import { chmod, lstat, mkdir, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
+import { codeOf } from '../../shared/io-errors.ts'
 import { limits } from '../limits.ts'
 import { address, identity } from '../messages/wire.ts'
 
@@ -211,10 +212,6 @@ async function makeOwnFolder(folder: string): Promise<void> {
     await makeOwnFolder(path.dirname(folder))
     await make()
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined
 }
 
 /** So that newcomers do not all connect to the same peers. */

@@ -1,4 +1,4 @@
-/** A line of `paceline load`: what its phases do, its combinations, and how it is typed. Pure. */
+/** Answers questions about a parsed line of `paceline load`: what its phases do, what it sweeps over, what its `--set` says, and how it is typed. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { valueAt } from '../../../plan/language/plain-values.ts'

@@ -17,8 +17,9 @@ import {
   withTargets,
   wordsOfCombination,
 } from './line.ts'
+import type { Pass } from './load-keys.ts'
 import { SetupLanes } from './setup-lanes.ts'
-import { type Pass, type Shelf, StageWriter, type TranslatedStage } from './stages.ts'
+import { type Shelf, StageWriter, type TranslatedStage } from './stages.ts'
 
 /** A neighbour as if it were the only load of a line. */
 export interface NeighbourLoad {

@@ -1,4 +1,7 @@
-/** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
+/**
+ * Refuses a line that can't do what it says, and finds the nearest one that can. Each rule yields faults, and each fault has a cure: a
+ * change of the line that removes it. The cures are applied one after another, until the line has no fault. Pure.
+ */
 
 import { barrierLimits } from '../../../barrier/mod.ts'
 import type { Amount } from '../../../plan/kinds/kind.ts'
@@ -45,9 +48,9 @@ import {
   withTargets,
   writesData,
 } from './line.ts'
+import { usualDurationOf } from './load-keys.ts'
 import { lineOfNeighbour } from './neighbour.ts'
 import { asFaultOfLine, ofNeighbourInLine } from './neighbour-faults.ts'
-import { usualDurationOf } from './stages.ts'
 import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
 /** What is known about a storage of this machine, for each target. */
@@ -65,7 +68,7 @@ export interface Room {
   readonly neighbour?: Room & { readonly isShared: boolean }
 }
 
-/** Only its first fault counts. It may rely on the rules before it. */
+/** Yields the faults of a line. Only the first one is taken, so the code after a `yield` and all later rules may rely on that check. */
 type Rule = (line: LoadLine, site: Site, room: Room) => Iterable<Fault>
 
 const MIB = 2 ** 20
@@ -212,6 +215,7 @@ function* ofOperations(line: LoadLine, { kind, uris: [uri = ''] }: Site): Iterab
   }
 }
 
+/** Refuses the operations that the target's file system lacks. */
 function* ofMount(line: LoadLine, _: Site, { lacks = [] }: Room): Iterable<Fault> {
   for (const op of opsIn(...line.phases).filter((one) => lacks.includes(plainOp(one)))) {
     if (writesData(op)) {
@@ -252,6 +256,7 @@ function* ofExisting(line: LoadLine, { kind, uris }: Site): Iterable<Fault> {
   if (line.count !== null) yield { why: '--count has no effect: --existing uses all objects', cure: { count: null } }
 }
 
+/** Refuses mixes and flags that don't fit a single pass. */
 function* ofEnds(line: LoadLine): Iterable<Fault> {
   const { phases, once } = line
   for (const mix of phases.filter((phase) => phase.length > 1 && runsOnce(phase, line))) {
@@ -280,35 +285,39 @@ function* ofEnds(line: LoadLine): Iterable<Fault> {
   }
 }
 
+/** Refuses sweeps that are too large. */
 function* ofLists(line: LoadLine, site: Site): Iterable<Fault> {
-  const { beside } = line
-  const neighbour = beside && lineOfNeighbour(line, beside)
-  const ofNeighbour = neighbour === null ? [] : listsOf(neighbour)
-  const lists = listsOf(line)
-
-  const shortened = (one: LoadLine): Partial<LoadLine> => {
-    const last = listsOf(one).at(-1) ?? 'size'
-    return { [last]: one[last]?.slice(0, 1) ?? null }
-  }
-  const shorter =
-    beside && neighbour && lists.length === 0
-      ? asFaultOfLine({ why: '', cure: shortened(neighbour) }, beside).cure
-      : shortened(line)
-  if (lists.length + ofNeighbour.length > 2) {
-    const flags = [...lists.map(flagName), ...ofNeighbour.map((flag) => `${flagName(flag)} of --beside`)]
-      .map((name) => `--${name}`)
-      .join(', ')
-    yield { why: `Only two flags can have lists, but these have one: ${flags}`, cure: shorter }
+  const neighbour = line.beside && lineOfNeighbour(line, line.beside)
+  const swept = [
+    ...listsOf(line).map((flag) => `--${flagName(flag)}`),
+    ...(neighbour === null ? [] : listsOf(neighbour)).map((flag) => `--${flagName(flag)} of --beside`),
+  ]
+  const shorter = withOneListLess(line)
+  if (swept.length > 2) {
+    yield { why: `Only two flags can have lists, but these have one: ${swept.join(', ')}`, cure: shorter }
   }
 
   // A plan also has a validation and a cleanup. The first comparison spares the translation of a huge line.
   const most = barrierLimits.stagesMax - 2
   const ofPhase = neighbour === null ? 1 : 1 + combinationsOf(neighbour).length
   const measured = line.phases.length * ofPhase * combinationsOf(line).length * (line.repeat ?? 1)
-  if (measured > most || measured + stagesOfLine(line, site).filter(({ isMeasured }) => !isMeasured).length > most) {
+  const countPrepares = (): number => stagesOfLine(line, site).filter(({ isMeasured }) => !isMeasured).length
+  if (measured > most || measured + countPrepares() > most) {
     const why = `The phases, lists and --repeat make ${formatCount(measured)} measurements. With their prepares, a run can have ${most}`
     yield { why, cure: line.repeat === null ? shorter : { repeat: null } }
   }
+}
+
+/** Cuts the last list down to its first value. If the line has no list, it takes one of its neighbour. */
+function withOneListLess(line: LoadLine): Partial<LoadLine> {
+  const { beside } = line
+  const last = listsOf(line).at(-1)
+  if (last === undefined && beside !== null) {
+    return asFaultOfLine({ why: '', cure: withOneListLess(lineOfNeighbour(line, beside)) }, beside).cure
+  }
+
+  const flag = last ?? 'size'
+  return { [flag]: line[flag]?.slice(0, 1) ?? null }
 }
 
 function* ofJobs(line: LoadLine, { kind }: Site): Iterable<Fault> {
@@ -344,21 +353,21 @@ function* ofJobs(line: LoadLine, { kind }: Site): Iterable<Fault> {
   }
 }
 
+/** Refuses more operations in flight than an agent can have on files. */
 function* ofDepth(line: LoadLine, { kind, places }: Site): Iterable<Fault> {
   const { target, phases, concurrency, jobs, depth } = line
   const { most, reason } = fileLanesLimit(phases.every(hasOnlyBlocks) && !target.startsWith('file:'))
   const ofTarget = Math.floor(most / places.length)
   if (kind === 'objects' || Math.max(...(concurrenciesOf(line) ?? [])) <= ofTarget) return
 
-  const isTooHigh = `${places.length > 1 ? ` times ${places.length} targets` : ''} is too high: ${reason}`
+  const tooHigh = `${places.length > 1 ? ` times ${places.length} targets` : ''} is too high: ${reason}`
   const upTo = (values: readonly number[] | null, limit: number): number[] | null =>
     values && [...new Set(values.map((value) => Math.min(value, limit)))]
-  if (concurrency !== null)
-    yield { why: `--concurrency${isTooHigh}`, cure: { concurrency: upTo(concurrency, ofTarget) } }
+  if (concurrency !== null) yield { why: `--concurrency${tooHigh}`, cure: { concurrency: upTo(concurrency, ofTarget) } }
 
   const fewer = upTo(jobs, ofTarget)
   yield {
-    why: `--jobs times --depth${isTooHigh}`,
+    why: `--jobs times --depth${tooHigh}`,
     cure: { jobs: fewer, depth: upTo(depth, Math.floor(ofTarget / Math.max(...(fewer ?? [1])))) },
   }
 }
@@ -521,7 +530,7 @@ function* ofNeighbour(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
   if (fault !== null) yield asFaultOfLine(fault, line.beside)
 }
 
-/** The cures leave half of the space free. */
+/** Refuses a line that needs more bytes or inodes than are free. The cures leave half of them free. */
 function* ofSpace(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
   const { size, count } = withDefaults(line, site)
   if (site.kind === 'device' || size === null || count === null) return

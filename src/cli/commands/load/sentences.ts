@@ -1,4 +1,7 @@
-/** What `paceline load` says before and after its run. Pure. */
+/**
+ * What `paceline load` says: before its run, all that it writes and deletes; after it, advice and the commands for data that stays.
+ * "Paced" writes have a fixed rate, so their amount is known in advance. Pure.
+ */
 
 import { CHANGES_OF_FILES } from '../../../io/mod.ts'
 import { isKnown, isMuchLess, type PacedWrites, pacedWritesOf } from '../../../plan/kinds/execute/paced-writes.ts'
@@ -129,7 +132,7 @@ function pacedWritesOfLine(
   }
 }
 
-/** Tells the bytes that the line writes from the space that it needs. */
+/** Returns sentences on the writes that need no space: overwrites, and puts that are deleted again. */
 function aboutPacedWrites(
   who: 'load' | 'neighbour',
   { once }: LoadLine,
@@ -150,6 +153,7 @@ function aboutPacedWrites(
   return sentences
 }
 
+/** Returns the first sentences of the announcement: what the main load does in which folder or device. */
 function aboutPlaces(
   line: LoadLine,
   targets: Targets,
@@ -197,6 +201,7 @@ function changesOf(kept: readonly TranslatedStage[]): string[] {
   return [...new Set(ops)].flatMap((op) => CHANGES_OF_KEPT[op] ?? [])
 }
 
+/** Returns what the stages create, such as "1,000 files (1 GiB), and copies of them,". */
 function createdText(
   { phases, once, ioRate }: LoadLine,
   { kind }: Site,
@@ -222,14 +227,18 @@ function createdText(
   return copies ? `${known}, and copies of them,` : known
 }
 
+function partOfDevices(line: LoadLine, targets: Targets, site: Site): string {
+  const names = targets.map(({ place }) => place).join(', ')
+  const devices = targets.length > 1 ? `each of ${names}` : names
+
+  if (usesStartOfDevice(line, site)) return `up to ${amount(USUAL_DEVICE_BYTES)} at the start of ${devices}`
+  if (line.size !== null) return `the first ${amount(Math.max(...line.size))} of ${devices}`
+  return targets.length > 1 ? devices : `all of ${devices}`
+}
+
 function aboutDevices(line: LoadLine, targets: Targets, site: Site): string {
   const [{ isHere }] = targets
-  const place = `${targets.length > 1 ? 'each of ' : ''}${targets.map((target) => target.place).join(', ')}`
-  const sized =
-    line.size === null
-      ? `${targets.length > 1 ? '' : 'all of '}${place}`
-      : `the first ${amount(Math.max(...line.size))} of ${place}`
-  const part = usesStartOfDevice(line, site) ? `up to ${amount(USUAL_DEVICE_BYTES)} at the start of ${place}` : sized
+  const part = partOfDevices(line, targets, site)
   const what = opsIn(...line.phases).some(writesData)
     ? `The load overwrites ${part}. The data there is lost.`
     : `The load reads ${part}, and writes nothing.`
@@ -343,6 +352,7 @@ function foldersToRead({ size, beside }: LoadLine, stages: readonly TranslatedSt
   return size.flatMap((bytes) => left.findLast((one) => one.size === bytes)?.folder ?? [])
 }
 
+/** Returns the line that reads what this one has left in `folder`. */
 function readingAgain(line: LoadLine, targets: Targets, folder: string): LoadLine {
   const ops = opsIn(...line.phases)
   const read = ops.find(readsData) ?? (ops.some(isOnBlocks) ? 'read' : 'get')

@@ -1,4 +1,7 @@
-/** The `--set` of `paceline load`. Its user hasn't seen the plan, so a key of a stage or an entry goes to all that take it. Pure. */
+/**
+ * Expands and checks the `--set` of `paceline load`. Its user hasn't seen the plan, so a key goes to all stages or workload entries that
+ * take it. A "place" is the start of a key's full path, such as `stages."get".workload.1.`. Pure.
+ */
 
 import { opsOfKey } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'

@@ -1,4 +1,7 @@
-/** Finds out where a line works, and with how many agents. */
+/**
+ * Finds out where a line works: what its targets are, how many agents start, under which paths the plan names them (the `Site`), and how
+ * much room they have.
+ */
 
 import { opendir, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -41,6 +44,7 @@ const USUAL_AGENTS = 3
 const FILES_CHECKED = 1000
 const SECTOR_BYTES_MIN = 512
 
+/** The flags of the `paceline run` that a line stands for. */
 type Run = Target['command']
 
 /** They all have the same command. */
@@ -59,13 +63,9 @@ export async function chooseTargets(line: LoadLine): Promise<{ targets: Targets;
     set: [],
     noCleanup: false,
   }
+  const takesDevice = opsIn(...line.phases).every(isOnBlocks) && !line.deleteData
   const choose = (target: string): Promise<Target> =>
-    chooseTarget(
-      'load',
-      target,
-      flags,
-      opsIn(...line.phases).every(isOnBlocks) && !line.deleteData && !target.endsWith('/'),
-    )
+    chooseTarget('load', target, flags, takesDevice && !target.endsWith('/'))
 
   const first = await choose(line.target)
   const others: Target[] = []
@@ -181,10 +181,10 @@ function siteOfTargets(line: LoadLine, targets: Targets, agents: number): Site {
   const own = line.data === null ? '' : `${ownFolderIn('', command.runId)}/`
   const places: Place[] = [{ name: null, own, kept: `${line.data}/` }]
   const gateways = kind === 'objects' ? (line.endpoint ?? []) : []
-  return { kind, agents, places, uris: gateways.length > 1 ? throughEach(uris[0] ?? '', gateways) : uris }
+  return { kind, agents, places, uris: gateways.length > 1 ? urisThroughGateways(uris[0] ?? '', gateways) : uris }
 }
 
-/** Names of entries are limited, and an operation may follow this one. */
+/** A target's name becomes that of its workload entries, whose length is limited. */
 const NAME_CHARS_MAX = 80
 
 function nameOf(typed: string, at: number): string {
@@ -199,9 +199,12 @@ function checkBucket({ place }: Target): void {
   if (fault !== null) throw badTarget('load', place, fault)
 }
 
+/** With a port, or with an IPv4 address in place of the bucket. */
+const URI_WITH_HOST = /^s3:\/\/([^/]*:|(\d+\.){3}\d+\/)/
+
 /** A URI only has the host and the port of its gateway. The agents take http or https from the first endpoint. */
-function throughEach(uri: string, gateways: readonly string[]): string[] {
-  if (!supports(uri, 'hosts') || /^s3:\/\/([^/]*:|(\d+\.){3}\d+\/)/.test(uri)) {
+function urisThroughGateways(uri: string, gateways: readonly string[]): string[] {
+  if (!supports(uri, 'hosts') || URI_WITH_HOST.test(uri)) {
     throw usageError('--endpoint: several gateways need a target such as s3://bucket, without a host')
   }
 
@@ -308,6 +311,7 @@ async function checkExists(line: LoadLine, place: string): Promise<void> {
   throw badTarget('load', place, `it isn't a folder\nThis line would work:\n${lineText(inFolder)}`)
 }
 
+/** Throws if one of the first files in the folder isn't Paceline's own, because the line would overwrite it. */
 async function checkFirstFiles(line: LoadLine, place: string): Promise<void> {
   let seen = 0
   try {

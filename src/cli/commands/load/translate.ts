@@ -1,4 +1,7 @@
-/** Translates a line of `paceline load` into a plan. The same line gives the same load on every storage of its kind. Pure. */
+/**
+ * Translates a line of `paceline load` into a plan. It fills in the defaults, divides a sweep into passes (runs through all phases), and
+ * lets `stages.ts` write their stages. The same line gives the same load on every storage of its kind. Pure.
+ */
 
 import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
@@ -29,9 +32,10 @@ import {
   wordsOfCombination,
   writesData,
 } from './line.ts'
+import type { Pass } from './load-keys.ts'
 import { neighbourOf, stagesWithNeighbour } from './neighbour.ts'
 import { SetupLanes } from './setup-lanes.ts'
-import { type Pass, stagesOf, type TranslatedStage } from './stages.ts'
+import { stagesOf, type TranslatedStage } from './stages.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -49,20 +53,17 @@ export const USUAL_DEVICE_BYTES = GIB
 export function stagesOfLine(line: LoadLine, site: Site): TranslatedStage[] {
   const whole = withDefaults(line, site)
   const neighbour = neighbourOf(line, site)
-  if (neighbour === null) return stagesOfPasses(whole, site, line)
+  const passes = passesOf(whole, site, line)
+  const lanes = new SetupLanes(line, site)
+  if (neighbour === null) return stagesOf(passes, site, lanes)
 
   const wholeNeighbour = { ...neighbour, line: withDefaults(neighbour.line, neighbour.site) }
-  return stagesWithNeighbour(passesOf(whole, site, line), site, new SetupLanes(line, site), wholeNeighbour)
+  return stagesWithNeighbour(passes, site, lanes, wholeNeighbour)
 }
 
 /** Tells whether the line creates one file for each job, as it does in a folder with `--jobs` and without `--count`. */
 export function hasFileForEachJob({ jobs, count, existing }: LoadLine, { kind }: Site): boolean {
   return jobs !== null && count === null && kind === 'files' && !existing
-}
-
-/** `typed`: the line before it got its defaults. */
-function stagesOfPasses(line: LoadLine, site: Site, typed = line): TranslatedStage[] {
-  return stagesOf(passesOf(line, site, typed), site, new SetupLanes(line, site))
 }
 
 /**
@@ -136,13 +137,14 @@ function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[
 
   const isCounted = !deleteData && !opsIn(...phases, beside?.phase ?? []).some((op) => makes(op) || op === 'copy')
   const objects = isCounted ? storedBy(stages.filter(({ isKept }) => !isKept)).objects : Number.POSITIVE_INFINITY
-  // With a data set, the plan's target is the user's folder, which must stay. With several targets, it has none.
-  const removesFolders = data === null && ((foldersOf(site).length === 1 && !site.hasFullPaths) || foldersOf(site))
-
+  // `true` removes the plan's target. With a data set, that is the user's folder, which must stay.
+  const folders = foldersOf(site)
+  const isTargetOwn = folders.length === 1 && !site.hasFullPaths
+  const toRemove = isTargetOwn ? true : folders
   return [
     {
       ...CLEANUP,
-      remove_folders: removesFolders,
+      remove_folders: data === null ? toRemove : false,
       ...new SetupLanes(line, site).ofCleanup(objects),
       ...(deleteData && { data_sets: site.places.map(({ kept }) => kept) }),
     },
@@ -162,23 +164,31 @@ function foldersOf({ places, uris, neighbour }: Site): string[] {
 export function withDefaults(line: LoadLine, site: Site): LoadLine {
   if (site.kind === 'device' || line.existing || line.deleteData) return line
 
-  const bytesOfAgent = (size: readonly number[], count: number): number =>
-    storedBy(stagesOfPasses({ ...line, size, count }, site)).bytes / site.agents
-
   const least = Math.max(4096, ...bytesIn(line.blockSize))
   if (hasFileForEachJob(line, site)) {
     return { ...line, size: line.size ?? [Math.max(least, GIB)], count: filesOfJobs(line, site) }
   }
 
-  let usual = Math.max(least, usualSize(line))
-  const mayShrink = sizeSet(line) === undefined
-  while (mayShrink && usual >= 2 * least && bytesOfAgent([usual], line.count ?? site.agents) > USUAL_BYTES_MAX)
-    usual /= 2
-
-  const size = line.size ?? [usual]
-  const fitting = Math.floor(USUAL_BYTES_MAX / bytesOfAgent(size, site.agents))
+  const size = line.size ?? [fittingSize(line, site, least)]
+  const fitting = Math.floor(USUAL_BYTES_MAX / bytesOfAgent({ ...line, size, count: site.agents }, site))
   const countOfAgent = opsIn(...line.phases).every(isOnBlocks) ? 1 : Math.max(1, Math.min(USUAL_COUNT, fitting))
   return { ...line, size, count: line.count ?? countOfAgent * site.agents }
+}
+
+/** Halves the usual size until an agent stores little enough, but not below `least`. */
+function fittingSize(line: LoadLine, site: Site, least: number): number {
+  let size = Math.max(least, usualSize(line))
+  if (sizeSet(line) !== undefined) return size
+
+  const count = line.count ?? site.agents
+  while (size >= 2 * least && bytesOfAgent({ ...line, size: [size], count }, site) > USUAL_BYTES_MAX) size /= 2
+  return size
+}
+
+/** `line` must have a size and a count. */
+function bytesOfAgent(line: LoadLine, site: Site): number {
+  const stages = stagesOf(passesOf(line, site, line), site, new SetupLanes(line, site))
+  return storedBy(stages).bytes / site.agents
 }
 
 function filesOfJobs({ jobs }: LoadLine, { agents }: Site): number {
@@ -191,46 +201,58 @@ function usualSize({ phases }: LoadLine): number {
   return ops.some(movesData) || ops.includes('copy') ? MIB : 4096
 }
 
-/** One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. */
+/**
+ * Returns one pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run.
+ * `typed`: the line before it got its defaults.
+ */
 function passesOf(line: LoadLine, site: Site, typed: LoadLine): Pass[] {
-  const lists = listsOf(line)
   const isRepeatable = keepsItsData(line, site)
-  // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
-  const hasLimits = lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))
-  // Data that stays needs a folder for each size, so that later lines can read one of them.
-  const keepsSizes = lists.includes('size') && (line.data !== null || line.noCleanup)
-  // Steps over the size would also give the neighbour their objects.
-  const hasOwnSizes = lists.includes('size') && line.beside !== null
+
+  // With a file for each job, the rows of a sweep need different numbers of files. Smaller rows may leave some of them unused.
   const variesFiles = countsFilesByList(typed, site)
   const usesAllFiles = !line.phases.every(hasOnlyBlocks) || (line.once && opsIn(...line.phases).some(writesData))
   const sharesFiles = line.set.some((word) => /\b(skew|interleaved|blocks)\b/.test(word))
   const hasSpareFiles = variesFiles && !usesAllFiles && !sharesFiles
 
-  const needsPasses = !isRepeatable || hasLimits || keepsSizes || hasOwnSizes || (variesFiles && usesAllFiles)
-  if (!needsPasses && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag, line)))) {
-    return [{ line, suffix: '', hasSpareFiles }]
+  const fitsOnePass = isRepeatable && !(variesFiles && usesAllFiles) && canBeSteps(line)
+  if (fitsOnePass) return [{ line, suffix: '', hasSpareFiles }]
+
+  const isCountOfJobs = variesFiles && !hasSpareFiles
+  const isCountOfAgents = !variesFiles && typed.count === null && line.data === null && (line.once || !isRepeatable)
+  const countOf = (one: LoadLine, working: number): number | null => {
+    if (isCountOfJobs) return filesOfJobs(one, { ...site, agents: working })
+    return one.count !== null && isCountOfAgents ? (one.count / site.agents) * working : one.count
   }
 
+  const combinations = isCountOfJobs && line.data !== null ? fewestFilesFirst(line, site) : combinationsOf(line)
   const runs = isRepeatable ? 1 : (line.repeat ?? 1)
-  const countsEach = variesFiles && !hasSpareFiles
-  const countsAgents = !variesFiles && typed.count === null && line.data === null && (line.once || !isRepeatable)
-
-  return (countsEach && line.data !== null ? byFiles(line, site) : combinationsOf(line)).flatMap((one) => {
+  return combinations.flatMap((one) => {
     const [working = site.agents] = one.agents ?? []
-    const count = countsEach
-      ? filesOfJobs(one, { ...site, agents: working })
-      : one.count && (countsAgents ? (one.count / site.agents) * working : one.count)
-
-    return Array.from({ length: runs }, (_, before): Pass => {
-      const words = [...wordsOfCombination(one, lists), ...(runs > 1 ? [`run${before + 1}`] : [])]
-      return {
-        line: { ...one, ...(!isRepeatable && { repeat: null }), count },
-        suffix: suffixOf(words),
+    const words = wordsOfCombination(one, listsOf(line))
+    return Array.from(
+      { length: runs },
+      (_, before): Pass => ({
+        line: { ...one, ...(!isRepeatable && { repeat: null }), count: countOf(one, working) },
+        suffix: suffixOf(runs > 1 ? [...words, `run${before + 1}`] : words),
         ...(working < site.agents && { working }),
         hasSpareFiles,
-      }
-    })
+      }),
+    )
   })
+}
+
+/** Tells whether the line's lists can become the steps of its stages. */
+function canBeSteps(line: LoadLine): boolean {
+  const lists = listsOf(line)
+
+  // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
+  if (lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))) return false
+  // Data that stays needs a folder for each size, so that later lines can read one of them.
+  if (lists.includes('size') && (line.data !== null || line.noCleanup)) return false
+  // Steps over the size would also give the neighbour their objects.
+  if (lists.includes('size') && line.beside !== null) return false
+
+  return lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag, line)))
 }
 
 /** Whether the line has a file for each job or agent by default, and a list of those. */
@@ -243,7 +265,7 @@ function countsFilesByList(typed: LoadLine, site: Site): boolean {
 }
 
 /** A data set only grows. So if each combination must use all files that the line has prepared, the fewest files come first. */
-function byFiles(line: LoadLine, site: Site): LoadLine[] {
+function fewestFilesFirst(line: LoadLine, site: Site): LoadLine[] {
   const filesOf = (one: LoadLine): number => filesOfJobs(one, { ...site, agents: one.agents?.[0] ?? site.agents })
   const ofSizes = Map.groupBy(combinationsOf(line), ({ size }) => size?.[0]).values()
   return [...ofSizes].flatMap((same) => same.sort((a, b) => filesOf(a) - filesOf(b)))
@@ -253,10 +275,10 @@ function byFiles(line: LoadLine, site: Site): LoadLine[] {
 function keepsItsData(line: LoadLine, { kind }: Site): boolean {
   const { phases, once, data, existing, beside } = line
   const ops = opsIn(...phases)
-  const handsOn = phases.slice(0, -1).some((phase) => opsIn(phase).every(makes))
-  const isNew = once || wantsEmptyFiles(line)
-  const fillsFiles = isNew && kind === 'files' && data === null && !existing && ops.map(plainOp).includes('write')
-  return !opsIn(...phases, beside?.phase ?? []).some(removes) && !handsOn && !fillsFiles
+  const feedsLaterPhase = phases.slice(0, -1).some((phase) => opsIn(phase).every(makes))
+  const beginsEmpty = once || wantsEmptyFiles(line)
+  const fillsFiles = beginsEmpty && kind === 'files' && data === null && !existing && ops.map(plainOp).includes('write')
+  return !opsIn(...phases, beside?.phase ?? []).some(removes) && !feedsLaterPhase && !fillsFiles
 }
 
 function takesSteps(phase: Phase, flag: ListFlag, { once }: LoadLine): boolean {

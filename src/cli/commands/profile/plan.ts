@@ -1,4 +1,7 @@
-/** The plan of `paceline profile`. Pure. */
+/**
+ * Writes the plan of `paceline profile` for a folder, a bucket or a raw device. `stages.ts` has chosen the stages and their times. This file
+ * gives them their workloads, and divides the space among them. Pure.
+ */
 
 import { objectsMax } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
@@ -68,9 +71,10 @@ type Durations = ReadonlyMap<StageName, number>
 interface Filling {
   readonly path: string
   readonly size: number
+  /** Its part of the space, from 0 to 1. */
   readonly share: number
   readonly sync?: true
-  /** Of each call. */
+  /** The bytes of each system call. */
   readonly blockSize?: number | null | undefined
 }
 
@@ -124,7 +128,7 @@ export function planOfDevice(settings: DeviceSettings): ProfilePlan {
 
   const fill = deviceFill(sizeText(Math.max(MIB, settings.blockSize ?? 0)), { duration: durationText(fillMs) })
   const measured = [...durations].map(([name, ms]) => ({
-    ...timed(name, ms, settings),
+    ...timedStage(name, ms, settings),
     // Without a job, each lane would be a stream of its own, and a disk would seek between them.
     ...(name.startsWith('sequential-') && { jobs: 1 }),
     workload: [{ ...blockOp(name, settings), ...(writes && onlyReads(name) && { blocks: 'written' }) }],
@@ -151,9 +155,9 @@ function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[]
   const setups = setupsFor(names, settings).map((name) => setupStage(name, large, settings))
 
   const measured = [...durations].map(([name, ms]): Keys => {
-    const stage = timed(name, ms, settings)
-    if (name === 'small-files') return filling(stage, small, settings)
-    if (name === 'sequential-write') return filling(stage, { ...large, blockSize }, settings)
+    const stage = timedStage(name, ms, settings)
+    if (name === 'small-files') return fillingStage(stage, small, settings)
+    if (name === 'sequential-write') return fillingStage(stage, { ...large, blockSize }, settings)
 
     return {
       ...stage,
@@ -175,6 +179,7 @@ function hasJobs(name: StageName): boolean {
   return !isPeak(name) || !onlyReads(name)
 }
 
+/** Returns the `sync` key of a stage in a folder, or no key. */
 function syncOf(name: StageName, isBuffered: boolean): Keys {
   if (onlyReads(name)) return {}
   // Large writes soon return to a block, and the page cache would join these writes before a sync at the end.
@@ -200,15 +205,15 @@ function isLarge(name: StageName): boolean {
 function stagesOnObjects(durations: Durations, settings: ProfileSettings): Keys[] {
   const names = [...durations.keys()]
   const unmeasured = setupsFor(names, settings)
-  const fillings = objectsOf([...unmeasured, ...names], settings)
+  const fillings = fillingsOf([...unmeasured, ...names], settings)
   const setups = [...fillings].flatMap(([name, own]) =>
     unmeasured.includes(name) ? [setupStage(name, own, settings)] : [],
   )
 
   const measured = [...durations].flatMap(([name, ms]): Keys[] => {
-    const stage = timed(name, ms, settings)
+    const stage = timedStage(name, ms, settings)
     const own = fillings.get(name)
-    if (own !== undefined) return [filling(stage, own, settings)]
+    if (own !== undefined) return [fillingStage(stage, own, settings)]
 
     if (name === 'peak-write') {
       // It is the last stage, and gets the space of all others.
@@ -224,7 +229,7 @@ function stagesOnObjects(durations: Durations, settings: ProfileSettings): Keys[
 }
 
 /** What these stages put. They divide the whole space. */
-function objectsOf(names: readonly StageName[], settings: ProfileSettings): Map<StageName, Filling> {
+function fillingsOf(names: readonly StageName[], settings: ProfileSettings): Map<StageName, Filling> {
   const all: [StageName, Filling][] = [
     ['sequential-write', { path: 'large/', size: largeSize(settings), share: 3 / 4 }],
     ['random-write', { path: 'random/', size: 16 * KIB, share: 1 / 8 }],
@@ -248,10 +253,12 @@ function replacesObjects(target: string): boolean {
   return isRemote(target) && schemeOf(target) !== 'gs'
 }
 
+/** Returns `peak-write` for a bucket, perhaps after a prepare. If it can, it replaces its objects, so that its steps fit into the space. */
 function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
   const depths = depthsOf('peak-write', settings)
   const objects = { path: 'peak/', size: settings.blockSize ?? MIB, share: 1 }
-  if (!replacesObjects(settings.target)) return [filling(stage, { ...objects, share: 1 / depths.length }, settings)]
+  if (!replacesObjects(settings.target))
+    return [fillingStage(stage, { ...objects, share: 1 / depths.length }, settings)]
 
   const put = { op: 'put', path: objects.path, size: sizeText(objects.size) }
   const fitting = countOf(objects, settings)
@@ -292,11 +299,11 @@ function setupStage(maker: StageName, objects: Filling, settings: ProfileSetting
     duration: durationText(Math.round(TIME_SHARES.filling * settings.timeMs)),
     concurrency: USUAL_LANES[objects.size < MIB ? maker : 'sequential-write'],
   }
-  return filling(stage, objects, settings)
+  return fillingStage(stage, objects, settings)
 }
 
 /** A stage without its workload. */
-function timed(name: StageName, ms: number, load: ProfileSettings | DeviceSettings): Keys {
+function timedStage(name: StageName, ms: number, load: ProfileSettings | DeviceSettings): Keys {
   // If each put needs new space, a warm-up could use all of it.
   const warmsUp = name === 'peak-write' && (!isRemote(load.target) || replacesObjects(load.target))
   const warmupMs = warmsUp ? Math.round(WRITE_WARMUP_SHARE * ms) : 0
@@ -312,7 +319,8 @@ function timed(name: StageName, ms: number, load: ProfileSettings | DeviceSettin
   return { ...stage, steps: { concurrency: depthsOf(name, load) }, stop_when: { gain_below: '15%' }, answer: 'peak' }
 }
 
-function filling(stage: Keys, objects: Filling, settings: ProfileSettings): Keys {
+/** Returns the stage with a workload that puts these objects. */
+function fillingStage(stage: Keys, objects: Filling, settings: ProfileSettings): Keys {
   const { path, size, sync, blockSize } = objects
   const workload = [
     {

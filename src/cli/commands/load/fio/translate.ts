@@ -1,11 +1,14 @@
-/** Our line for a fio job, and where the two loads still differ. Pure. */
+/**
+ * Translates a fio job into our line. Each function below handles one side of the load, and returns its words of the line, with notes on
+ * where the two loads still differ. Pure.
+ */
 
 import { formatCount } from '../../../../shared/format.ts'
 import { sum } from '../../../../shared/numbers.ts'
 import { durationText, shortSizeText } from '../../../../shared/quantities.ts'
 import { fileLanesLimit } from '../../../../work/lanes/file-lanes-limit.ts'
 import { blockSizeText, bytesIn } from '../../../arguments/block-sizes.ts'
-import { USUAL_DURATION_MS } from '../stages.ts'
+import { USUAL_DURATION_MS } from '../load-keys.ts'
 import { meanBytesOf } from './block-sizes.ts'
 import { type FioJob, LONG_UNIT, noLineFor } from './job.ts'
 import { hasOwnBlocks, layoutOf } from './layout.ts'
@@ -82,15 +85,18 @@ function phaseOf(job: FioJob, requests: Requests): Translated {
   const ops = shares.map(({ direction }) => (isRandom ? `rand${direction}` : direction))
   if (ops.length === 1) return { words: ops, notes: [] }
 
-  // Our shares are those of the operations.
-  const rates = ratesOf(job, requests)?.map((rate, at) =>
+  const mixOf = (percents: readonly number[]): string => ops.map((op, at) => `${op}:${percents[at]}`).join(',')
+  const rates = ratesOf(job, requests)
+  if (rates === null) return { words: [mixOf(shares.map(({ percent }) => percent))], notes: [] }
+
+  // Our shares are those of the operations, so rates in bytes must be converted.
+  const iops = rates.map((rate, at) =>
     job.last('rate') ? rate / meanBytesOf(blockSize, shares[at]?.direction ?? 'read') : rate,
   )
-  const percents = rates?.map((rate) => Math.max(0.001, Number(((100 * rate) / sum(rates)).toFixed(3))))
-  const phase = shares.map(({ percent }, at) => `${ops[at]}:${percents?.[at] ?? percent}`).join(',')
+  const percents = iops.map((rate) => Math.max(0.001, Number(((100 * rate) / sum(iops)).toFixed(3))))
   const note =
     "fio limits reads and writes separately, so their rates set the shares. If the storage can't keep up, fio's shares differ."
-  return { words: [phase], notes: rates === undefined ? [] : [note] }
+  return { words: [mixOf(percents)], notes: [note] }
 }
 
 function blocksOf(job: FioJob, { kind }: FioPlace, requests: Requests): Translated {
@@ -137,23 +143,23 @@ function queueOf(job: FioJob, place: FioPlace, { isDirect, writes }: Requests): 
   if (!isBlocking && !QUEUEING_ENGINES.includes(engine)) throw noLineFor(job.typed('ioengine'))
 
   const { most } = fileLanesLimit(isDirect || kind === 'device')
-  const asked = job.count('iodepth')
-  const reached = isBlocking || !isDirect ? 1 : asked
-  const { jobs, depth: wanted } = queueOfTarget(place.jobs, reached)
+  const typedDepth = job.count('iodepth')
+  const fioDepth = isBlocking || !isDirect ? 1 : typedDepth
+  const { jobs, depth: wanted } = queueOfTarget(place.jobs, fioDepth)
   const allJobs = jobs * targets.length
   if (allJobs > most) throw noLineFor(`more than ${formatCount(most)} jobs: ${job.typed('numjobs')}`)
 
   const depth = Math.min(wanted, Math.floor(most / allJobs))
-  const ofFio = Math.round(place.jobs * targets.length * reached)
+  const fioInFlight = Math.round(place.jobs * targets.length * fioDepth)
   const notes: string[] = []
 
-  if (reached < asked) notes.push(`The depth is 1 despite ${job.typed('iodepth')}: ${whyNoDepth(engine)}.`)
-  if (allJobs * depth !== ofFio) {
+  if (fioDepth < typedDepth) notes.push(`The depth is 1 despite ${job.typed('iodepth')}: ${whyNoDepth(engine)}.`)
+  if (allJobs * depth !== fioInFlight) {
     const ours =
       depth < wanted
         ? `one agent can have at most ${formatCount(most)}`
         : `equal shares for the targets give ${formatCount(allJobs * depth)}`
-    notes.push(`fio has ${formatCount(ofFio)} requests in flight, but ${ours}.`)
+    notes.push(`fio has ${formatCount(fioInFlight)} requests in flight, but ${ours}.`)
   }
   if (isBlocking && isDirect && writes && jobs > 1 && kind === 'files' && sharedFiles > 0) {
     notes.push("On FUSE, fio's blocking writes to one file may wait for each other. Ours overlap, as with libaio.")
