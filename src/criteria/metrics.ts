@@ -107,12 +107,13 @@ const PAUSE_METRICS = {
     takesWorst: true,
     isSecondary: true,
     resolution: PAUSE_MS_MIN / 1000,
-    // A pause must be longer than several usual operations. At a fixed rate, latencies don't say how long those take.
-    unnoticed: ({ ops, agents }, op) => {
-      const own = agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
-        ? []
-        : ops.filter((one) => (op ?? one.op) === one.op)
-      return Math.max(0, ...own.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us))) / 1e6
+    unnoticed: ({ ops, agents, seconds }, op) => {
+      const own = ops.filter((one) => (op ?? one.op) === one.op)
+      // A rare operation of a mix can't show a pause between two of its tries.
+      const between = op === null ? [] : own.map(({ count, errors }) => seconds / Math.max(1, count + errors))
+      // A pause must be longer than several usual operations. At a fixed rate, latencies don't say how long those take.
+      const timed = agents.some(({ latencyFrom }) => latencyFrom === 'intended_start') ? [] : own
+      return Math.max(0, ...between, ...timed.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us) / 1e6))
     },
     bounds: pauseBounds,
   },

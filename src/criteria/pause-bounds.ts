@@ -27,7 +27,7 @@ export function endsDisturbed({ disturbances = [] }: Pick<Stage, 'disturbances'>
 
 /**
  * Returns the bounds of the longest pause of the operation `op`, or of any if it is null, in seconds. The lower one was measured. Failures,
- * stalls of an agent and lost processes only raise the upper one. Null if the iteration doesn't look for pauses.
+ * stalls of an agent, gaps in its load and lost processes only raise the upper one. Null if the iteration doesn't look for pauses.
  */
 export function pauseBounds(stage: Stage, op: string | null): Bounds | null {
   if (!stage.watchesPauses) return null
@@ -46,7 +46,7 @@ export function pauseBounds(stage: Stage, op: string | null): Bounds | null {
   const ofEnd = endsDisturbed(stage) ? [atLeast(lower, { code: 'LIMIT_STILL_FAILING' })] : []
 
   const possible = (stage.possiblePauses ?? []).filter(isOfOp).flatMap(({ ms, isOpen, why }) => {
-    if (why === 'stall') return upTo(isOpen ? OPEN : ms, { code: 'LIMIT_NOT_MEASURED', values: { why } })
+    if (why !== 'failures') return upTo(isOpen ? OPEN : ms, { code: 'LIMIT_NOT_MEASURED', values: { why } })
     return upTo(isOpen ? OPEN : ms, { code: 'LIMIT_OUTAGE_UNSURE' })
   })
 

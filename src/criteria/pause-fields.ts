@@ -7,7 +7,7 @@ const number = z.number()
 
 const span = z.object({ agents: z.array(text), op: text, fromMs: number, ms: number, isOpen: z.boolean() })
 
-const possiblePauseSchema = span.omit({ agents: true }).extend({ why: z.enum(['failures', 'stall']) })
+const possiblePauseSchema = span.omit({ agents: true }).extend({ why: z.enum(['failures', 'stall', 'idle']) })
 export type PossiblePause = z.infer<typeof possiblePauseSchema>
 
 /** Fields of an entry in `stages`. */
@@ -40,7 +40,7 @@ export const pauseFields = {
     .array(possiblePauseSchema)
     .optional()
     .describe(
-      'the [upper bound](../guide/failover.md#the-longest-pause) of the longest pause of each `op`, if it is above the measured pauses and outages. `why` is `failures`, or the `stall` of an agent. `isOpen` is true if it reaches the end of the load',
+      'the [upper bound](../guide/failover.md#the-longest-pause) of the longest pause of each `op`, if it is above the measured pauses and outages. `why` is `failures`, the `stall` of an agent, or `idle` if an agent tried no operation for that long. `isOpen` is true if it reaches the end of the load',
     ),
 }
 

@@ -14,7 +14,7 @@ import type { Progress } from './results/progress.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { Row } from './results/rows.ts'
 import type { DraftOf, EditionOf } from './results/so-far.ts'
-import type { Outage, Pause } from './results/spans.ts'
+import type { Outage, Pause, Stall } from './results/spans.ts'
 import type { Safeguards } from './safeguards.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
@@ -482,8 +482,8 @@ export interface StageResult extends CommonResults {
   readonly pauses?: readonly Pause[]
   /** The operations that hung while others went on. Missing if the stage doesn't look for them. */
   readonly partialOutages?: readonly Outage[]
-  /** The times that may hide a pause, because the agent stood still in them. Missing if there are none. */
-  readonly stalls?: readonly Pause[]
+  /** The times that may hide a pause, because the agent stood still or tried nothing in them. Missing if there are none. */
+  readonly stalls?: readonly Stall[]
   /** When operations failed. Missing if none did, or if the stage doesn't look for pauses. */
   readonly failing?: Failing
   /** When requests were throttled and retried. Missing if none was, and up to format 10. */

@@ -124,6 +124,9 @@ const NOT_MEASURED = {
   stall: open(
     'an agent was suspended or starved of CPU in {iteration}, which is no fault of the storage. Repeat the test with less load on its host',
   ),
+  idle: open(
+    'an agent tried no operation for that long in {iteration}, so a pause may have gone unseen. Use a higher rate',
+  ),
   space: open('{iteration} ended early, to keep space free. Free some, or write less'),
   rate: open('{iteration} missed its io_rate, so the load was lighter than planned'),
 }
@@ -197,7 +200,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](../guide/files.md#timed-writes), because the disk was nearly full\n  - `stall`: an agent was suspended or starved of CPU, and the limit lies between the figure with that time and without it\n  - `lease`: the figures are distorted, because a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O",
+    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](../guide/files.md#timed-writes), because the disk was nearly full\n  - `stall`: an agent was suspended or starved of CPU, and the limit lies between the figure with that time and without it\n  - `idle`: an agent tried no operation for longer than the limit on pauses\n  - `lease`: the figures are distorted, because a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },

@@ -8,7 +8,7 @@
 import { endOf, type PossiblePause } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { BurstOfOp } from '../../work/results/failing.ts'
-import { isMostlyIn, PAUSE_MS_MIN, type Pause, type Span, TOLERANCE_MS } from '../../work/results/spans.ts'
+import { isMostlyIn, PAUSE_MS_MIN, type Pause, type Span, type Stall, TOLERANCE_MS } from '../../work/results/spans.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 import { failingOf, type Load, lagOf, SLACK_MS, startOf } from './seen.ts'
 
@@ -37,8 +37,8 @@ interface Seen {
   readonly bursts: readonly Burst[]
   /** Pauses and operations that hung. */
   readonly waits: readonly Span[]
-  /** Times without a known success, in which an agent stood still. */
-  readonly stalls: readonly Span[]
+  /** Times without a known success, in which an agent stood still or tried nothing. */
+  readonly stalls: readonly Stall[]
 }
 
 /**
@@ -116,7 +116,7 @@ function ofFailures(seen: Seen, commandsAt: readonly number[], loadEndMs: number
     const fromMs = Math.max(0, span.fromMs, followsCommand ? firstCommandMs : 0)
     const untilMs = Math.min(endOf(span), Math.max(fromMs, loadEndMs))
 
-    const isOfStall = seen.stalls.some((stall) => isMostlyIn(hullOf(bursts), stall))
+    const isOfStall = seen.stalls.some((stall) => !stall.isIdle && isMostlyIn(hullOf(bursts), stall))
     return { fromMs, ms: untilMs - fromMs, isOpen: endOf(span) >= loadEndMs, why: isOfStall ? 'stall' : 'failures' }
   })
 }
@@ -135,7 +135,7 @@ function betweenOperations(bursts: readonly Burst[]): Omit<PossiblePause, 'op'> 
 function ofStalls({ stalls, waits }: Seen): Omit<PossiblePause, 'op'>[] {
   return stalls.map((stall) => {
     const whole = hullOf([stall, ...waits.filter((wait) => touches(wait, stall))])
-    return { ...whole, isOpen: false, why: 'stall' }
+    return { ...whole, isOpen: false, why: stall.isIdle ? 'idle' : 'stall' }
   })
 }
 
@@ -181,12 +181,16 @@ function withMargins(bursts: readonly Burst[], seen: Seen): Span {
   // A single failure has no gap to another one. The command before it stands in for that, because the fault may have begun there.
   const [first] = bursts
   const loneGapMs = first !== undefined && sum(bursts, ({ failed }) => failed) === 1 ? first.sinceCommandMs : 0
-  const untilMs = latestEnd(failing, marginOf(troubles.toReversed(), loneGapMs), seen.stalls)
-  const fromMs = -latestEnd(mirrored(failing), marginOf(troubles, loneGapMs), seen.stalls.map(mirrored))
+  // No process can place an end more exactly than between two of its operations.
+  const leastMs = bursts.reduce((least, { intervalMs }) => Math.min(least, intervalMs), Number.POSITIVE_INFINITY)
+  const marginAt = (nearestFirst: readonly Trouble[]): number => Math.max(leastMs, marginOf(nearestFirst, loneGapMs))
+
+  const untilMs = latestEnd(failing, marginAt(troubles.toReversed()), seen.stalls)
+  const fromMs = -latestEnd(mirrored(failing), marginAt(troubles), seen.stalls.map(mirrored))
   return { fromMs, ms: untilMs - fromMs }
 }
 
-/** An agent that stands still can't meet a fault. So if the margin reaches a stall, it begins again after that. */
+/** An agent that stands still or tries nothing can't meet a fault. So if the margin reaches a stall, it begins again after that. */
 function latestEnd(failing: Span, marginMs: number, stalls: readonly Span[]): number {
   let untilMs = endOf(failing) + marginMs
   for (const stall of stalls.toSorted(byStart)) {

@@ -15,6 +15,7 @@ import {
   PAUSES_MAX,
   type Pause,
   type Span,
+  type Stall,
   TOLERANCE_MS,
 } from './spans.ts'
 import { USUAL_TIMES, UsualTime } from './usual-time.ts'
@@ -119,6 +120,9 @@ export class PauseDetector {
   #clock = 0
   /** Times in which the agent stood still. */
   #stills: Span[] = []
+  /** The last reading that showed an operation of any kind, and the longest time without one since the first. */
+  #triedAtMs: number | null = null
+  #idle: Span = { fromMs: 0, ms: 0 }
 
   /** `intervalMs`: the longest planned time between two readings. */
   constructor(startAt: number, intervalMs: number) {
@@ -144,10 +148,18 @@ export class PauseDetector {
       stills: this.#stills,
     }
     for (const activity of activities) {
-      const watch = this.#ops.get(activity.op) ?? new OpWatch(activity.op)
-      this.#ops.set(activity.op, watch)
+      const watch = this.#ops.getOrInsertComputed(activity.op, (op) => new OpWatch(op))
+      const hasEnded = activity.succeeded + activity.failed > watch.last.succeeded + watch.last.failed
+      if (hasEnded || activity.waiting > 0) this.#noteTry(moment)
       watch.read(activity, moment)
     }
+  }
+
+  #noteTry({ atMs, stepMs }: Moment): void {
+    const fromMs = this.#triedAtMs ?? atMs
+    const ms = atMs - stepMs - fromMs
+    if (ms > this.#idle.ms) this.#idle = { fromMs, ms }
+    this.#triedAtMs = atMs
   }
 
   /** The longest time without a success that is going on. */
@@ -217,10 +229,17 @@ export class PauseDetector {
       .sort((a, b) => a.fromMs - b.fromMs)
   }
 
-  /** The times in which this agent stood still, each with the time around it in which it saw no success, or one operation waited. */
-  stalls(): Pause[] {
+  /**
+   * The times in which this agent stood still, each with the time around it in which it saw no success, or one operation waited. A whole
+   * outage can also hide between two operations of a slow load, so the longest such time is among them.
+   */
+  stalls(): Stall[] {
     const atMs = this.#lastAt - this.#startAt
-    return longest([...this.#ops.values()].flatMap((watch) => watch.stalls(atMs))).map(rounded)
+    const ofIdle = this.#idle.ms > PAUSE_MS_MIN ? [...this.#ops.keys()] : []
+    return longest<Stall>([
+      ...[...this.#ops.values()].flatMap((watch) => watch.stalls(atMs)),
+      ...ofIdle.map((op) => ({ op, ...this.#idle, isIdle: true as const })),
+    ]).map(rounded)
   }
 }
 

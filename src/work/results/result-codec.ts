@@ -12,12 +12,12 @@ import { failingSchema, throttlingSchema } from './failing.ts'
 import { readPercentiles } from './histogram.ts'
 import { resultSchema } from './result-schema.ts'
 import { columnsOf, samplesInColumns } from './sample-cells.ts'
-import { outageSchema, PAUSES_MAX, pauseSchema } from './spans.ts'
+import { outageSchema, PAUSES_MAX, pauseSchema, stallSchema } from './spans.ts'
 
 const stageResult = resultSchema.omit({ warnings: true, limits: true }).extend({
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   partialOutages: z.array(outageSchema).max(PAUSES_MAX).exactOptional(),
-  stalls: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
+  stalls: z.array(stallSchema).max(PAUSES_MAX).exactOptional(),
   failing: failingSchema.exactOptional(),
   throttling: throttlingSchema.exactOptional(),
   spansLeftOut: z.number().min(0).exactOptional(),

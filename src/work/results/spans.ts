@@ -26,6 +26,10 @@ export type Pause = z.infer<typeof pauseSchema>
 export const outageSchema = pauseSchema.extend({ hasHung: z.literal(true).exactOptional() })
 export type Outage = z.infer<typeof outageSchema>
 
+/** A time in which the agent couldn't meet a fault, because it stood still. `isIdle`: because its load had no operation to try. */
+export const stallSchema = pauseSchema.extend({ isIdle: z.literal(true).exactOptional() })
+export type Stall = z.infer<typeof stallSchema>
+
 export type Span = Pick<Pause, 'fromMs' | 'ms'>
 
 /**

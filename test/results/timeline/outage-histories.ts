@@ -46,13 +46,16 @@ export interface PlayedOutage {
   boundsOf(op?: string | null): Bounds
   /** Operations that met a fault. */
   readonly hits: number
+  /** All that the agents report. */
+  readonly evidence: unknown
 }
 
 const isIn = (ms: number, { fromMs, untilMs }: Period): boolean => ms >= fromMs && ms < untilMs
 
 export function playOutage(history: OutageHistory): PlayedOutage {
-  const random = new Prng(history.seed ?? 1)
-  const played = Array.from({ length: history.agents ?? 1 }, (_, at) => playAgent(history, at, random))
+  // Faults have their own dice, so that the same seed without them has the same operations and stray errors.
+  const dice = { ofLoad: new Prng(history.seed ?? 1), ofFaults: new Prng(2 ** 31 + (history.seed ?? 1)) }
+  const played = Array.from({ length: history.agents ?? 1 }, (_, at) => playAgent(history, at, dice))
   const load = {
     agents: played.map(({ process }) => process),
     plannedMs: LOAD_MS,
@@ -72,10 +75,15 @@ export function playOutage(history: OutageHistory): PlayedOutage {
   return {
     boundsOf: (op = null) => pauseBounds(stage, op) as Bounds,
     hits: played.reduce((all, { hits }) => all + hits, 0),
+    evidence: load,
   }
 }
 
-function playAgent(history: OutageHistory, index: number, random: Prng): { process: AgentStage; hits: number } {
+function playAgent(
+  history: OutageHistory,
+  index: number,
+  dice: Record<'ofLoad' | 'ofFaults', Prng>,
+): { process: AgentStage; hits: number } {
   const { rate, ops = ['put'], faults, strayShare = 0 } = history
   const stalls = index === 0 ? (history.stalls ?? []) : []
   const detector = new PauseDetector(0, READING_MS)
@@ -83,7 +91,7 @@ function playAgent(history: OutageHistory, index: number, random: Prng): { proce
   const kinds = ops.map((op) => ({
     counts: { op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0 },
     log: new FailureLog(),
-    dueMs: random.between(0, 1000 / rate),
+    dueMs: dice.ofLoad.between(0, 1000 / rate),
   }))
   let hits = 0
 
@@ -93,9 +101,9 @@ function playAgent(history: OutageHistory, index: number, random: Prng): { proce
       for (; kind.dueMs < atMs; kind.dueMs += 1000 / rate) {
         if (stands) continue
         const fault = faults.find((one) => isIn(kind.dueMs, one) && (one.op ?? kind.counts.op) === kind.counts.op)
-        const isHit = fault !== undefined && random.chance(fault.share)
+        const isHit = fault !== undefined && dice.ofFaults.chance(fault.share)
         hits += Number(isHit)
-        if (isHit || random.chance(strayShare)) kind.counts.failed++
+        if (dice.ofLoad.chance(strayShare) || isHit) kind.counts.failed++
         else kind.counts.succeeded++
       }
     }

@@ -29,6 +29,14 @@ it('a slow load only knows a clean failover to the time between its operations',
   expect(upper).toBeLessThan(8)
 })
 
+it('an outage may hide between two operations of a slow load', () => {
+  const bounds = boundsOf({ rate: 0.1 })
+
+  expect([bounds.lower, Math.round(bounds.upper)]).toEqual([0, 10])
+  expect(bounds.widenedBy).toEqual({ code: 'LIMIT_NOT_MEASURED', values: { why: 'idle' } })
+  expect(boundsOf({ rate: 1 })).toEqual({ lower: 0, upper: 0 })
+})
+
 it('two clean failovers after one command stay two', () => {
   const { lower, upper } = boundsOf({ faults: [all(10, 14), all(18, 20)] })
   expect([Math.round(lower), upper]).toEqual([4, lower])
