@@ -138,6 +138,10 @@ export interface MetricOf<Stage> {
   readonly takesWorst?: true
   /** Of a latency: if more than this share (0..1) of the operations had no answer, the true value may be any higher one. */
   readonly tail?: number
+  /** The percentile that it is, if its name doesn't say that. Views for people leave it out if it has too few times. */
+  readonly percentile?: 'p50' | 'p99'
+  /** How many times an iteration has for that percentile. Default: one for each operation. */
+  countIn?(stage: Stage): number
   /**
    * In place of `ofStage`, for a metric that counts faults. Null if the iteration doesn't look for this fault. The metric's value is the
    * upper bound, and it has none if that is open. A limit for such a metric applies to every run and round.

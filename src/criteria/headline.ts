@@ -7,6 +7,7 @@ import { FINDINGS, type KindValues } from './kinds/table.ts'
 import { metricOf, readingIn } from './metrics.ts'
 import { isCurve, type MetricExpectation } from './outline.ts'
 import { ofMainLoad } from './own-loads.ts'
+import { tellingReading } from './percentiles.ts'
 import type { StageSummary } from './summary-schema.ts'
 
 /** From this mean size of an operation, people ask for the throughput. */
@@ -20,7 +21,7 @@ interface Measured extends Pick<AnswerPoint, 'metrics' | 'steps'> {
 /**
  * Chooses a stage's headline figure from the metrics of `point`: the metric of the first limit in `expect`; else the kind's own metric;
  * else the mean latency for one lane or a fixed rate, unless the steps make a load curve; else the throughput for large operations; else
- * the first of `main` with a value. Undefined if none has one.
+ * the first of `main` with a value. Undefined if none has one. Only a limit makes a headline of a percentile with too few times.
  * `main`: the metrics that the stage is judged by.
  */
 export function headlineOf(
@@ -31,16 +32,14 @@ export function headlineOf(
   const asked = firstExpected(expect)
   const results = point.results.map(ofMainLoad)
   const [own = 'ops'] = main
-  const wanted: readonly Pick<MetricExpectation, 'metric' | 'op'>[] = [
-    ...(asked === undefined ? [] : [asked]),
-    ...[
-      ...(metricOf(own)?.ofOp === undefined ? [own] : []),
-      ...(!isCurve(point.steps) && results.every(isMeasurement) && asksForLatency(results) ? ['mean'] : []),
-      ...(isLarge(results) ? ['throughput'] : []),
-      ...main,
-    ].map((metric) => ({ metric, op: null })),
+  const usual = [
+    ...(metricOf(own)?.ofOp === undefined ? [own] : []),
+    ...(!isCurve(point.steps) && results.every(isMeasurement) && asksForLatency(results) ? ['mean'] : []),
+    ...(isLarge(results) ? ['throughput'] : []),
+    ...main,
   ]
-  return wanted.flatMap(({ metric, op }) => readingIn(point.metrics, metric, op) ?? [])[0]
+  const judged = asked && readingIn(point.metrics, asked.metric, asked.op)
+  return judged ?? usual.flatMap((metric) => tellingReading(point, metric) ?? [])[0]
 }
 
 /**

@@ -81,6 +81,7 @@ const COMMON_METRICS = {
       'median time to the first byte of a response from object storage. It refers to gets unless you name an operation',
     unit: 'us',
     better: 'lower',
+    percentile: 'p50',
     ofStage: ({ firstByte }, op) => firstByte.find((one) => one.op === op)?.p50Us,
   },
 } as const satisfies Readonly<Record<string, Metric>>

@@ -15,6 +15,7 @@ import {
   type StageSummary,
   sentenceOf,
   speedOf,
+  tellingReading,
   VERDICTS,
 } from '../criteria/mod.ts'
 import { isWatchedInFull } from '../criteria/pause-bounds.ts'
@@ -24,7 +25,6 @@ import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { ChartedPart } from './charts.ts'
-import { tellingReading } from './percentiles.ts'
 import type { Figure, Headline, TonedText } from './shown.ts'
 import { describeSizeAndDepth } from './size-and-depth.ts'
 import { hasSeveralLoads, loadsApart } from './study/loads-apart.ts'

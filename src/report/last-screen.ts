@@ -3,7 +3,7 @@
  * `paceline report` have the rest. Pure.
  */
 
-import { type RunSummary, readingIn, rowOf } from '../criteria/mod.ts'
+import { type RunSummary, readingIn, rowOf, tellingReading } from '../criteria/mod.ts'
 import { takenOutIn } from '../results/mod.ts'
 import { formatMeasured } from '../shared/format.ts'
 import { countsInTotals } from '../work/operations.ts'
@@ -13,7 +13,6 @@ import { isOnlyKill } from './events.ts'
 import { figureIn } from './headlines.ts'
 import { renderPhases } from './load/phases.ts'
 import { overviewOf, storageLines } from './overview.ts'
-import { tellingReading } from './percentiles.ts'
 import type { Headline, Overview, ShownMachines } from './shown.ts'
 import { partsOf } from './shown-answers.ts'
 import { FIRST_BYTE_TITLE } from './tables.ts'

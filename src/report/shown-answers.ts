@@ -13,6 +13,7 @@ import {
   type RunSummary,
   readingIn,
   speedOf,
+  tellingReading,
   turnsIn,
   VERDICTS,
   wasBuffered,
@@ -30,7 +31,6 @@ import { formatPercent, formatSeconds, formatShare, plural } from '../shared/for
 import { medianOf } from '../shared/numbers.ts'
 import { type ChartedPart, chartOf } from './charts.ts'
 import { headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
-import { tellingReading } from './percentiles.ts'
 import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
 import { loadsApart } from './study/loads-apart.ts'
 import { isInTables, isNothing, isUsual, type ResultRow, resultsTable } from './tables.ts'

@@ -3,6 +3,7 @@
 import {
   type EventLoad,
   type Figures,
+  hasTooFew,
   LISTING_METRICS,
   METRICS,
   metricOf,
@@ -209,9 +210,10 @@ function once(column: Column, textOf: (of: ResultRow) => string | undefined): Ma
  * the metric.
  */
 function metricColumn(name: string, spare: number | undefined, stored: Unit = 'count'): Made {
-  const { title = name, unit = stored } = metricOf(name) ?? {}
+  const { title = name, unit = stored, countIn } = metricOf(name) ?? {}
   const cell = ({ of, value, counts, hasListings }: Source): Cell => {
-    if (!of.isJudged && areTooFew(name, counts)) return NONE
+    const times = countIn === undefined ? counts : of.stages.map((stage) => ({ count: countIn(stage) }))
+    if (!of.isJudged && hasTooFew(name, times)) return NONE
     return hasListings && LISTING_METRICS.includes(name) && value(name) == null ? UNKNOWN : valueCell(value(name), unit)
   }
   return { title, unit, spare, cell }

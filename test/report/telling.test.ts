@@ -9,6 +9,7 @@ import { actionsTable } from '../../src/report/tables.ts'
 import { measure, type Planted, plant } from '../explanations/model.ts'
 import { Dice } from '../results/figures/generated-loads.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
+import { statsOf } from '../results/samples.ts'
 import { compareRuns } from './compare/two-runs.ts'
 import { stagedRun } from './made-up-reports.ts'
 
@@ -66,6 +67,27 @@ describe('a p99 of too few operations is left out', () => {
     expect(sentenceOf(100)).toMatch(/1.00 ms \(p50\), 7.00 ms \(p99\)$/)
     expect(sentenceOf(99)).toMatch(/1.00 ms \(p50\)$/)
   })
+})
+
+it('the time to load a prefix is a p99, so it needs 100 prefixes, however many gets they had', () => {
+  const runOf = (prefixes: number, ms = 777, keys = '') => {
+    const plan = planOf(`name: s, type: replay, log: /trace.jsonl, cache_blocks: 10${keys}`)
+    const { histogram } = statsOf('get', Array(prefixes).fill(1e6 * ms))
+    return summaryOf(plan, [gets(1000, 1, { kvCache: { requests: 1, blocks: 1000, memoryHits: 0, histogram } })])
+  }
+  const shown = (prefixes: number, keys?: string): string => {
+    const { headlines, answers, stages } = overviewOf(runOf(prefixes, 777, keys))
+    return JSON.stringify([headlines, answers.map(({ figures }) => figures), stages])
+  }
+  const compared = (prefixes: number) => {
+    const { table, trend } = compareRuns(runOf(prefixes), runOf(prefixes, 7))
+    return JSON.stringify([shownGrid(table, [0, 1]), trend.text])
+  }
+
+  expect([shown(100), compared(100), shown(99, ', expect: { prefix_load_below: 9s }')]).toEqual(
+    Array(3).fill(expect.stringContaining('778 ms')),
+  )
+  expect(shown(99) + compared(99)).not.toMatch(/778 ms|99 %/)
 })
 
 it('a pause that only a stalled agent makes possible is shown if a limit asks for it, with the reason', () => {

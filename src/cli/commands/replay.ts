@@ -91,7 +91,7 @@ async function replayInPlace(command: Command, { file, kind, isHere }: Log): Pro
   if (isKnownLog) await refusing(readReplayLog({ ...specOf(command, file), target: uri }))
 
   const settings = {
-    speed,
+    speed: speed === 0 ? 'max' : speed,
     target,
     from,
     put_size: putSize,
@@ -122,7 +122,7 @@ async function replayInOwnFolder(
 ): Promise<number> {
   const { speed, from, concurrency, putSize, copies } = given
   const { log: _, ...flags } = given
-  const settings = { speed, from, put_size: putSize, concurrency }
+  const settings = { speed: speed === 0 ? 'max' : speed, from, put_size: putSize, concurrency }
   const course = isHere ? await refusing(readCourse({ ...specOf(given, file), base: asUri(target) }, file)) : null
   const inputs = isHere ? [file] : []
 

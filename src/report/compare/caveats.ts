@@ -4,7 +4,7 @@ import { isRoutinePutCheck, rowOf } from '../../criteria/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
 import { PRIVATE } from '../../work/private-texts.ts'
 import { mergedSentence } from '../warnings.ts'
-import { countedRuns } from './difference.ts'
+import { countedRuns, isChange } from './difference.ts'
 import { type Group, letterOf } from './groups.ts'
 import { type Grid, isMeasured, isTelling, nameOfMetric } from './rows.ts'
 import { droppedStepTest, type MatchedStep } from './table/matching.ts'
@@ -262,6 +262,9 @@ export function notesOf({ rows, columns }: Grid, isOfGroups: boolean): string[] 
       `${which} intervals come from ${sources.join(' or ')} of single runs, so they can't see how much runs vary.`,
     )
   }
+
+  if (cells.some(({ difference }) => difference?.interval === null && isChange(difference.answer)))
+    notes.push('A change without an interval is only rated because the figure has at least halved or doubled.')
 
   const open = cells.filter(
     ({ difference }) =>

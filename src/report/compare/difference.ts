@@ -1,7 +1,6 @@
 /** The one place that decides whether a figure is better, worse or the same in one set of runs as in another: for rows, trends and `--fail-above`. Pure. */
 
-import { metricOf } from '../../criteria/mod.ts'
-import { areTooFew } from '../../shared/few-operations.ts'
+import { hasTooFew, metricOf } from '../../criteria/mod.ts'
 import {
   type Estimate,
   estimateOf,
@@ -85,7 +84,7 @@ export function sampleOf(figure: Figure, runs: readonly MeasuredRun[]): Sample |
     measurements,
     step,
     isDisturbed: step.interference !== null,
-    hasFewOps: areTooFew(figure.metric, measurements),
+    hasFewOps: hasTooFew(figure.metric, measurements),
   }
 }
 
@@ -153,9 +152,10 @@ function ratioOfUnlike(base: Sample, other: Sample): Sourced | null {
   return { ...ratio, source: strong.source }
 }
 
-/** Tells whether the metric is a rate, and `ratio` is a half or less. No such loss passes `--fail-above`. */
+/** Tells whether a change by `ratio` halves a rate, or doubles the time for a fixed amount of work. No such loss passes `--fail-above`. */
 export function isHalvedRate(metric: string, ratio: number): boolean {
-  return metricOf(metric)?.isRate === true && ratio <= 0.5 + 1e-9
+  const { isRate = false, better } = metricOf(metric) ?? {}
+  return isRate && (better === 'lower' ? 1 / ratio : ratio) <= 0.5 + 1e-9
 }
 
 /**
@@ -221,7 +221,7 @@ export function isChange(answer: Finding | undefined): answer is 'better' | 'wor
 
 function isObviousChange(metric: string, ratio: number, interval: Interval | null): boolean {
   const smaller = Math.min(ratio, 1 / ratio)
-  if (smaller === 0 || isHalvedRate(metric, smaller)) return true
+  if (smaller === 0 || isHalvedRate(metric, ratio) || isHalvedRate(metric, 1 / ratio)) return true
 
   // A longer run would give no interval for a figure that a stage measures only once.
   return interval === null && LOGGED[metric] === undefined && metricOf(metric)?.ofOp === undefined && smaller <= 0.5

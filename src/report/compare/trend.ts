@@ -1,6 +1,6 @@
 /** Follows each row over the runs, in order of time, and finds its lasting changes. Pure. */
 
-import { isCurve, readingIn } from '../../criteria/mod.ts'
+import { hasTooFew, isCurve, readingIn } from '../../criteria/mod.ts'
 import { stepsText } from '../headlines.ts'
 import type { Tone } from '../shown.ts'
 import { differenceOf, directionOf, isChange, sampleOf } from './difference.ts'
@@ -95,7 +95,8 @@ export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
 
   return [...metrics].flatMap(([stage, metric]) => {
     const chosen = answers.map((own) => own.find(({ part }) => part === stage))
-    const values = chosen.map((one) => readingIn(one?.measurements ?? [], metric)?.value ?? null)
+    const telling = chosen.map((one) => one?.measurements.filter((own) => !hasTooFew(own.name, [own])) ?? [])
+    const values = telling.map((readings) => readingIn(readings, metric)?.value ?? null)
     if (values.filter((value) => value !== null).length < 2) return []
 
     const calm = values.map((value, at) => (chosen[at]?.interference === null ? value : null))

@@ -1,9 +1,15 @@
 /** The table of a run with a neighbour: each load alone, and then beside each value of the neighbour. Pure. */
 
-import { countOf, hasNeighbourIn, type RunSummary, readingIn, withoutParts } from '../../criteria/mod.ts'
+import {
+  countOf,
+  hasNeighbourIn,
+  type RunSummary,
+  readingIn,
+  tellingReading,
+  withoutParts,
+} from '../../criteria/mod.ts'
 import { formatCount } from '../../shared/format.ts'
 import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
-import { tellingReading } from '../percentiles.ts'
 import type { Cell, Column, Row, Table } from '../shown.ts'
 import { partInWords } from '../study/load-words.ts'
 import { loadsApart } from '../study/loads-apart.ts'

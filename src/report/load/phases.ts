@@ -1,13 +1,21 @@
 /** The table of `paceline load`: a row for each phase and load. Pure. */
 
-import { amountOf, LANES, metricOf, type RunSummary, readingIn, speedOf, wasBuffered } from '../../criteria/mod.ts'
+import {
+  amountOf,
+  LANES,
+  metricOf,
+  type RunSummary,
+  readingIn,
+  speedOf,
+  tellingReading,
+  wasBuffered,
+} from '../../criteria/mod.ts'
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
 import { storageLines } from '../overview.ts'
-import { tellingReading } from '../percentiles.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
 import { describeSizeAndDepth, isSizeOf } from '../size-and-depth.ts'

@@ -12,11 +12,11 @@ import {
   metricOf,
   readingIn,
   type StageOutline,
+  tellingReading,
   valuesOfLimit,
 } from '../../criteria/mod.ts'
 import { type JudgedRow, type JudgedStep, type Requirement, requirementsOf } from '../../results/mod.ts'
 import { formatCount } from '../../shared/format.ts'
-import { tellingReading } from '../percentiles.ts'
 import type { RecordRow, RecordStep } from './types.ts'
 
 /** The figures of each step of a curve. */

@@ -29,6 +29,7 @@ const MISSING_IN_WORDS: Readonly<Record<string, string>> = {
   io_rate: 'no fixed rate',
   targets: '1 target',
   beside: 'alone',
+  speed: 'the logged speed',
   buffered: 'unbuffered',
   requests: 'one request for each operation',
 }

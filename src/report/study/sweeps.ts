@@ -10,10 +10,10 @@ import {
   type RunSummary,
   readingIn,
   speedOf,
+  tellingReading,
 } from '../../criteria/mod.ts'
 import { isLevelKnee } from '../../results/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
-import { tellingReading } from '../percentiles.ts'
 import { loadOfChart } from './chart-load.ts'
 import { partInWords, titleOfPart, valueText, wholeLoadInWords } from './load-words.ts'
 import { keyOf, type Loaded, type LoadedPoint, loadedPoints } from './points.ts'

@@ -173,7 +173,7 @@ describe('the first sentence', () => {
 
   it('names the fastest group, its lead, and what got worse', () => {
     expect(sentenceOf(thrice('a', 100), thrice('b', 150, { latency: 2 }), thrice('c', 70))).toMatch(
-      /^"b" is 50 % faster than "a" .*, but 100 % worse in the p99 .*; none is surely the best .*; "c" fell behind "a"\.$/,
+      /^"b" is 50 % faster than "a" .*, but 100 % higher in the p99 .*; none is surely the best .*; "c" fell behind "a"\.$/,
     )
   })
 

@@ -87,7 +87,8 @@ it('the sentence, the table, the page, Markdown, JSON and the exit code agree', 
     const withoutGate = compareMany(runs)
     expect(claimsDifference(withoutGate)).toBe(differences.some(({ isSure }) => isSure))
     for (const { answer, isSure } of differences)
-      if (isSure) expect(withoutGate.trend.text).toMatch(answer === 'worse' ? /slower|worse/ : /faster|better/)
+      if (isSure)
+        expect(withoutGate.trend.text).toMatch(answer === 'worse' ? /slower|worse|higher/ : /faster|better|lower/)
     outcomes.add(`${fails} ${table.best}`)
   }
   expect([...outcomes]).toEqual(expect.arrayContaining(['true 0', 'true null', 'false 1', 'false null']))

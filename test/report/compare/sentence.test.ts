@@ -166,7 +166,7 @@ it('has at most 40 words and hides no sure loss, whatever is compared', { tags: 
 
     const differences = table.rows.flatMap(({ cells }) => cells.at(-1)?.difference ?? [])
     if (groups <= 2 && differences.some(({ answer, isSure }) => isSure && answer === 'worse'))
-      expect(trend.text).toMatch(/slower|worse|behind|No group wins/i)
+      expect(trend.text).toMatch(/slower|worse|higher|behind|No group wins/i)
   }
   expect([...openings]).toEqual(expect.arrayContaining(['a label', 'Slower since', 'Worse by', 'No sure', 'No group']))
 })

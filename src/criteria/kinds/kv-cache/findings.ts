@@ -39,6 +39,8 @@ export const kvCache = {
       better: 'lower',
       // A prefix can have any number of gets, so no share of timeouts is too small to reach its p99.
       tail: 0,
+      percentile: 'p99',
+      countIn: ({ kvCache }) => kvCache?.prefixes.count ?? 0,
       ofStage: ofWholeStage(({ kvCache }) => (kvCache?.prefixes.count ? kvCache.prefixes.p99Us : null)),
       sentences: ofPrefixes,
     },

@@ -80,7 +80,7 @@ export const replayCopies = stageKind({
     if (phase === 'remove') return `checks and deletes what is left of ${copies}`
     return `repeats ${count === 1 ? '' : `${formatCount(count)} copies of `}${log} ${paceText(speed)}`
   },
-  load: ({ replayed }) => loadFrom({ copies: replayed.count }),
+  load: ({ replayed: { count, speed } }) => loadFrom({ copies: count, speed: speed !== 1 && (speed ?? 'max') }),
   depths: () => [],
   needs: ({ replayed: { base, log } }) => ({ folders: [base], logs: [log] }),
   leaves: {

@@ -149,7 +149,10 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
   const { winner, loser, row } = first
   const subject = Math.max(winner, loser)
   const opening = (labelWords?: number): string =>
-    `${nameOf(contest, subject, labelWords)} is ${changeText(first)} than ${nameOf(contest, Math.min(winner, loser), labelWords)}`
+    `${nameOf(contest, subject, labelWords)} ${verbOf(first)} ${changeText(first)} than ${nameOf(contest, Math.min(winner, loser), labelWords)}`
+
+  // A later clause only repeats "is" after another verb.
+  const is = verbOf(first) === 'is' ? '' : 'is '
 
   // "Faster" only counts the loads whose headline agrees.
   const alike = leads.filter((one) => one.winner === winner && one.loser === loser && one.isSure === first.isSure)
@@ -163,7 +166,7 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
   if (more > 0)
     clauses.push([
       '',
-      `, and ${first.isSure ? '' : 'possibly '}${directionText(first)} in ${more + 1} of ${plural(loads, 'load')}`,
+      `, and ${is}${first.isSure ? '' : 'possibly '}${directionText(first)} in ${more + 1} of ${plural(loads, 'load')}`,
     ])
 
   // Otherwise the loads that aren't counted would seem to be unchanged.
@@ -171,14 +174,15 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
     (one) => one.winner === winner && one.loser === loser && (isMain(one) || !isMain(first)),
   )
   const possible = first.isSure ? stepsIn(agreeing).size - more - 1 : 0
-  if (possible > 0) clauses.push(['', `, and possibly ${directionText(first)} in ${plural(possible, 'more load')}`])
+  if (possible > 0)
+    clauses.push(['', `, and ${is}possibly ${directionText(first)} in ${plural(possible, 'more load')}`])
 
   const opposite = leads.filter((one) => one.winner === loser && one.loser === winner)
   const [against] = opposite
   if (against === undefined) return clauses
 
-  const brief = `, but ${against.isSure ? '' : 'possibly '}${against.winner === subject ? 'better' : 'worse'} elsewhere`
-  const full = `, but ${changeText(against)} in ${against.row.step === row.step ? figureText(against.row, 'that load') : whereText(against.row)}`
+  const brief = `, but ${is}${against.isSure ? '' : 'possibly '}${against.winner === subject ? 'better' : 'worse'} elsewhere`
+  const full = `, but ${verbOf(against) === 'is' ? is : 'takes '}${changeText(against)} in ${against.row.step === row.step ? figureText(against.row, 'that load') : whereText(against.row)}`
   const others = stepsIn(opposite.filter(({ isSure }) => isSure === against.isSure)).size - 1
   return [...clauses, [brief, full, others > 0 ? `${full} and ${others} more` : full]]
 }
@@ -186,7 +190,15 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
 /** From this ratio on, a percentage is hard to read. */
 const FACTOR_MIN = 10
 
-/** "91 % faster" or "140 times worse", from the side of the later column. A lead that isn't sure gets no figure: "possibly worse". */
+/** The verb before `changeText`. */
+function verbOf({ row, isSure }: Lead): 'is' | 'takes' {
+  return isSure && isSpeed(row) && metricOf(row.metric)?.better === 'lower' ? 'takes' : 'is'
+}
+
+/**
+ * "91 % faster", "93 % less time" or "140 times higher", from the side of the later column. The figure is that of the table, so its word
+ * must say which way it went: 93 % less time is 14 times as fast. A lead that isn't sure gets no figure: "possibly worse".
+ */
 function changeText(lead: Lead): string {
   const { row, winner, loser, isSure } = lead
   if (!isSure) return `possibly ${directionText(lead)}`
@@ -194,10 +206,17 @@ function changeText(lead: Lead): string {
   const own = row.samples[Math.max(winner, loser)]?.value ?? 0
   const other = row.samples[Math.min(winner, loser)]?.value ?? 0
   const ratio = own / other
-  const size = ratio >= FACTOR_MIN ? `${formatCount(Math.round(ratio))} times` : formatPercent(Math.abs(ratio - 1))
-  const amount = other === 0 ? '' : `${size} `
+  const amount = other === 0 ? '' : `${sizeText(ratio)} `
 
+  if (verbOf(lead) === 'takes') return amount + (ratio < 1 ? 'less time' : 'longer')
+  if (metricOf(row.metric)?.better === 'lower') return amount + (ratio < 1 ? 'lower' : 'higher')
   return amount + directionText(lead)
+}
+
+function sizeText(ratio: number): string {
+  if (ratio >= FACTOR_MIN) return `${formatCount(Math.round(ratio))} times`
+  // "100 % less" would be nothing at all.
+  return ratio > 0 && ratio <= 0.005 ? 'over 99 %' : formatPercent(Math.abs(ratio - 1))
 }
 
 /** "faster" or "worse", from the side of the later column. */

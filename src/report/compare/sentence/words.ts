@@ -11,7 +11,11 @@ const LOAD_WORDS_MAX = 14
 
 /** Returns what a sentence calls a metric: "rate", "mean latency", "p99". */
 export function titleOf({ metric }: Pick<Figure, 'metric'>): string {
-  return { ops: 'rate', mean: 'mean latency', errors: 'share of errors' }[metric] ?? metricOf(metric)?.title ?? metric
+  return (
+    { ops: 'rate', took: 'time', mean: 'mean latency', errors: 'share of errors' }[metric] ??
+    metricOf(metric)?.title ??
+    metric
+  )
 }
 
 export function unitOf({ metric }: Pick<Figure, 'metric'>): Unit {

@@ -1,7 +1,6 @@
 /** Finds the same phase in all runs, also if it has another name in some. Pure. */
 
-import { type Load, loadFrom } from '../../../criteria/mod.ts'
-import { areTooFew } from '../../../shared/few-operations.ts'
+import { hasTooFew, type Load, loadFrom } from '../../../criteria/mod.ts'
 import { keyOf } from '../../study/points.ts'
 import { sweepsOf } from '../../study/sweeps.ts'
 import type { Sweep } from '../../study/types.ts'
@@ -55,7 +54,7 @@ export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
       .map((step) => ({
         ...step,
         phase: step.phase + step.suffix,
-        metrics: step.measurements.filter((one) => !areTooFew(one.name, [one])),
+        metrics: step.measurements.filter((one) => !hasTooFew(one.name, [one])),
       })),
     typicalOf,
   )

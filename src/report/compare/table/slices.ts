@@ -11,6 +11,8 @@ export const LOGGED: Readonly<Record<string, LogColumn>> = {
   ops: 'ops',
   throughput: 'bytes',
   names: 'ops',
+  // The time for a fixed amount of work varies as its rate does.
+  took: 'ops',
   mean: 'meanNs',
   p50: 'p50Ns',
   p99: 'p99Ns',

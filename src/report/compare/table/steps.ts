@@ -2,6 +2,7 @@
 
 import {
   type AnswerPoint,
+  countBehind,
   FINDINGS,
   type Figures,
   headlineOf,
@@ -34,7 +35,6 @@ import type { RateRange } from '../../../work/results/rate-range.ts'
 import type { Row } from '../../../work/results/rows.ts'
 import type { MeasuredRow } from '../../machines/rows.ts'
 import type { RowFigures } from '../../machines/types.ts'
-import { timedCount } from '../../percentiles.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints, loadInFlight } from '../../study/points.ts'
 import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
@@ -42,7 +42,7 @@ import { rangeOfOperation } from '../../timeline/rate-ranges.ts'
 import { slicesOf } from './slices.ts'
 
 export interface Measurement extends Reading {
-  /** The operations of all its iterations that have a latency. */
+  /** The times that all its iterations have for it: see `countBehind`. */
   readonly count: number
   /** Its value in each iteration. */
   readonly repeats: readonly number[]
@@ -250,7 +250,7 @@ function measurementsOf(
     const repeats = results.flatMap(
       ({ metrics }) => metrics.find((one) => one.name === name && one.op === op)?.value ?? [],
     )
-    return { ...reading, count: timedCount(results, op), repeats, slices: slicesOf(rows, op, name) }
+    return { ...reading, count: countBehind(name, results, op), repeats, slices: slicesOf(rows, op, name) }
   })
 }
 
