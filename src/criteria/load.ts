@@ -63,6 +63,16 @@ export const depthSchema = z.object({
 })
 export type Depth = z.infer<typeof depthSchema>
 
+/** What a named workload entry stands for, in a load on several targets or with several block sizes. */
+export const entrySchema = z.object({
+  name: text,
+  /** The `lane_group` of its target. */
+  target: text.optional(),
+  /** Only if its operation has several sizes. */
+  block: z.object({ op: text, bytes: z.number() }).optional(),
+})
+export type PlannedEntry = z.infer<typeof entrySchema>
+
 /** Merges the depths of several agents into one for each load. */
 export function joinedDepths(depths: readonly Depth[]): Depth[] {
   return [...Map.groupBy(depths, ({ load }) => load).values()].map((own) => ({

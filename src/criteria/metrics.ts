@@ -210,6 +210,26 @@ export function readingsOfOps(ops: readonly Figures[], together: Figures | null)
   )
 }
 
+/** Adds up the figures of the operations that count in totals. Percentiles can't be added up, so they are NaN. Null for fewer than two. */
+export function sumOfFigures(all: readonly Figures[]): Figures | null {
+  const ops = all.filter(({ op }) => countsInTotals(op))
+  if (ops.length < 2) return null
+
+  const count = sum(ops, (one) => one.count)
+  const unknown = Number.NaN
+  return {
+    op: '',
+    count,
+    bytes: sum(ops, (one) => one.bytes),
+    errors: sum(ops, (one) => one.errors),
+    opsPerSecond: sum(ops, (one) => one.opsPerSecond),
+    mibPerSecond: sum(ops, (one) => one.mibPerSecond),
+    meanUs: sum(ops, (one) => one.meanUs * one.count) / count,
+    maxUs: Math.max(...ops.map((one) => one.maxUs)),
+    ...{ minUs: unknown, p50Us: unknown, p90Us: unknown, p95Us: unknown, p99Us: unknown, p999Us: unknown },
+  }
+}
+
 function valueOfOp(ofOp: Metric['ofOp'], figures: Figures | null): number | null {
   const hasOps = figures !== null && timedIn(figures) + figures.errors > 0
   return (hasOps ? ofOp?.(figures) : null) ?? null

@@ -1,5 +1,6 @@
 /** What runs are judged by, for plans, result folders and reports: metrics, causes, checks, answers and the verdict. No I/O. */
 
+export { endOf } from '../work/results/spans.ts'
 export * from './advice.ts'
 export * from './answer-schema.ts'
 export * from './attempt-schema.ts'

@@ -1,7 +1,7 @@
 /** What results need to know about the stages of a plan. It is stored in the result folder, so that no reader parses the plan. */
 
 import { z } from 'zod'
-import { depthSchema, loadSchema } from './load.ts'
+import { depthSchema, entrySchema, loadSchema } from './load.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -79,6 +79,8 @@ const iterationSchema = z.object({
   load: loadSchema.optional(),
   /** One for each load. Missing if the `concurrency` of `load` says it all, and before format 11. */
   depths: z.array(depthSchema).optional(),
+  /** Missing with one target and one block size, and before format 13. */
+  entries: z.array(entrySchema).optional(),
 })
 
 const stageOutlineSchema = z.object({

@@ -90,7 +90,7 @@ export const timelineFields = {
       ops: z.array(z.object({ op: text, count: number, errors: number, unanswered: number, maxUs: number })),
     })
     .optional()
-    .describe("describes the gap in the measurements if an agent's process was lost during the load"),
+    .describe('only in older folders; read `unseen`'),
 }
 
 export type Disturbance = z.infer<typeof disturbanceSchema>
@@ -112,11 +112,6 @@ export function mayHaveDoneMore({ why }: Pick<Unseen, 'why'>): boolean {
  */
 export function lacksWork({ why }: Unseen): boolean {
   return mayHaveDoneMore({ why }) || why === 'figures'
-}
-
-/** Returns when a disturbance ended, in ms after the load began. */
-export function endOf({ fromMs, ms }: Pick<Disturbance, 'fromMs' | 'ms'>): number {
-  return fromMs + ms
 }
 
 /**

@@ -14,6 +14,7 @@ import { type StoreOptions, signedBy } from '../work/store-options.ts'
 import { depthsIn } from './depths.ts'
 import { describeSteps } from './describe-steps.ts'
 import { EarlierPuts } from './kinds/earlier-puts.ts'
+import { entriesOf } from './kinds/execute/load.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from './kinds/mod.ts'
 import { nowhere } from './language/storage.ts'
 import { memoryBoundsOf } from './memory.ts'
@@ -204,7 +205,7 @@ function outlineOfWork(
   earlierPuts: EarlierPuts,
 ): Pick<
   IterationOutline,
-  'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects' | 'load' | 'depths'
+  'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects' | 'load' | 'depths' | 'entries'
 > {
   const { type, turn, workFor } = iteration
   const describe = (shares: Shares): string =>
@@ -221,6 +222,7 @@ function outlineOfWork(
   const loads =
     metrics.length === 0 ? [] : ofAll.flatMap<Load>(({ work }) => kinds[type].load?.(work, earlierPuts) ?? [])
   const depths = metrics.length === 0 ? [] : depthsIn(type, ofAll, members, earlierPuts)
+  const entries = loads.length === 0 ? [] : ofAll.flatMap(({ work }) => ('ops' in work ? entriesOf(work.ops) : []))
   for (const { work } of ofAll) if ('ops' in work) earlierPuts.add(work.ops)
   return {
     description,
@@ -230,6 +232,7 @@ function outlineOfWork(
     ...(dueObjects.length > 0 && { dueObjects }),
     ...(loads.length > 0 && { load: joinedLoads(loads) }),
     ...(depths.length > 0 && { depths }),
+    ...(entries.length > 0 && { entries }),
   }
 }
 

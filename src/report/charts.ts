@@ -38,11 +38,9 @@ const ITERATIONS_MIN = 3
  * Returns the chart of a stage's headline figure in each of its rounds or runs. If the stage waits for a steady state, it shows the rate in
  * each round instead. Null if there are too few rounds or runs, or if the stage has steps, which are drawn as a sweep.
  */
-export function chartOf(part: ChartedPart, headline: Reading): Chart | null {
-  return part.chosen.steps.length === 0 ? byIteration(part, headline) : null
-}
+export function chartOf({ name, points, chosen }: ChartedPart, headline: Reading): Chart | null {
+  if (chosen.steps.length > 0) return null
 
-function byIteration({ name, points, chosen }: ChartedPart, headline: Reading): Chart | null {
   const { repeat, all, counted, steady } = points.find((point) => point.steady !== null) ?? chosen
   if (repeat === null || all.length < (steady === null ? ITERATIONS_MIN : 2)) return null
   // Steadiness is judged by the rate, whatever the headline is.

@@ -45,8 +45,8 @@ export function partsOf(summary: RunSummary): ChartedPart[] {
     const judged = curve.judged ?? points.at(-1)
     if (judged?.answer == null || points.every(({ metrics }) => metrics.length === 0)) return []
 
-    const { answer, stage, sequences } = judged
-    const { metrics = [], expect = [], iterations = [] } = stage ?? {}
+    const { answer, stage, planned } = judged
+    const { metrics = [], expect = [] } = stage ?? {}
     const chosen = curve.leading ?? judged
     const first = firstExpected(expect)
     // The latency of the fastest step would look like a broken limit, although another step was judged.
@@ -58,7 +58,7 @@ export function partsOf(summary: RunSummary): ChartedPart[] {
     const headline = hasNone ? undefined : headlineOf(chosen, answer.main, headlineLimits)
     return {
       name: judged.part,
-      description: iterations.find(({ sequence }) => sequence === sequences[0])?.description ?? '',
+      description: planned?.description ?? '',
       main: answer.main,
       headline,
       isExpected: headline !== undefined && headline.name === first?.metric,

@@ -193,8 +193,6 @@ export interface LeaderPeriod {
   readonly from: number
   /** Null: to the end. */
   readonly to: number | null
-  /** First sequence that it decided; null if it decided none. */
-  readonly fromSequence: number | null
   /** Whether a peer saw it become leader; else `from` is the time of its first decision. */
   readonly seen: boolean
   /** Why it ended; empty if unknown. */

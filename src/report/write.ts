@@ -3,7 +3,7 @@
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { readResults } from '../results/folder/reader.ts'
-import { type RunSummary, readRemains, writeWhole } from '../results/mod.ts'
+import { type RunSummary, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
 import type { ComparedRun, Comparison } from './compare/types.ts'
@@ -18,11 +18,7 @@ import { renderOverview } from './terminal-text.ts'
 /** Writes `report.html` from the other files of the folder. `rebuilt`: what `rebuildResults` returned. Throws ResultsError. */
 export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: Progress): Promise<void> {
   const files = (await readdir(dir)).filter((name) => name !== 'report.html' && !name.endsWith('.tmp')).sort()
-  const folder =
-    rebuilt?.damaged === undefined
-      ? await readResults(dir, { inspected: rebuilt, progress })
-      : await readRemains(dir, rebuilt)
-  const shown = await withMachines(dir, folder)
+  const shown = await withMachines(dir, await readResults(dir, { inspected: rebuilt, progress }))
   await writeWhole(path.join(dir, 'report.html'), reportPage(shown, files))
 }
 

@@ -73,7 +73,7 @@ export { planAsItRan } from './folder/migrations/shown.ts'
 export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
 export { OWNER_ONLY, PLAN, planFileIn, SHOWN_PLAN } from './folder/plan-files.ts'
 export { readPerf, readTotals } from './folder/read-logs.ts'
-export { type ResultFolder, readDecisions, readObserved, readRemains } from './folder/reader.ts'
+export { type ResultFolder, readDecisions, readObserved } from './folder/reader.ts'
 export {
   readInspected,
   rebuildResults,

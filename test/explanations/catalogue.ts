@@ -392,6 +392,14 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: ['report/compare/sentence', 'names no flag for the former load'],
     taken: [['explanations/sweeps.timed', 'gives a line the load of an older release']],
   },
+  {
+    sentence: ['criteria/causes/limits.ts', 'so a pause may have gone unseen. Use a higher rate'],
+    planted: ['results/timeline/possible-pauses', 'an outage may hide between two operations of a slow load'],
+    lookAlike: [
+      'results/timeline/possible-pauses',
+      'the time in which the agent stood still only raises the upper bound',
+    ],
+  },
 ]
 
 /** Texts with the same words that explain no measurement: help, and the refusals of a command that can't start. */

@@ -86,8 +86,8 @@ describe('the report of a run whose leader was lost', () => {
 
   it('says who led when, and why that changed', () => {
     expect(data.leaders).toEqual([
-      { name: 'alpha', term: 1, from: 0, to: 5, fromSequence: 0, seen: true, lostReason: 'its connection closed' },
-      { name: 'beta', term: 2, from: 5.1, to: null, fromSequence: 2, seen: true, lostReason: '' },
+      { name: 'alpha', term: 1, from: 0, to: 5, seen: true, lostReason: 'its connection closed' },
+      { name: 'beta', term: 2, from: 5.1, to: null, seen: true, lostReason: '' },
     ])
   })
 

@@ -4,9 +4,11 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { describedOutline, parsePlan } from '../../src/plan/mod.ts'
 import { measuredSteps } from '../../src/report/compare/table/steps.ts'
+import { targetsIn } from '../../src/report/load/targets.ts'
 import { compareMany, measuredRun, overviewOf, renderPhases, renderTable } from '../../src/report/mod.ts'
 import { loadsInWords } from '../../src/report/study/sweeps.ts'
 import { withLoads } from '../../src/results/folder/migrations/plan.ts'
+import { measurementsOf } from '../../src/results/mod.ts'
 import { plainResult } from '../../src/work/results/result.ts'
 import { MS, summaryOf } from '../results/runs.ts'
 import { statsOf, type Work } from '../results/samples.ts'
@@ -246,3 +248,23 @@ it.each([9, 10] as const)(
     expect(against(withLoads(old, yaml)).judgement).toEqual({ limit: 0.1, verdict: 'passed', changes: [] })
   },
 )
+
+it('finds the targets of a load in the outline, whatever its entries are called', () => {
+  const entry = (name: string, group: string): string => `{ name: ${name}, op: get, path: "a/*", lane_group: ${group} }`
+  const plan = planWith([entry('one', '/mnt/b'), entry('two', '/mnt/a'), entry('three', '/mnt/a')])
+  const work = workOf(
+    [
+      { name: 'one', count: 10, ms: 1 },
+      { name: 'two', count: 20, ms: 1 },
+      { name: 'three', count: 30, ms: 1 },
+    ],
+    { knowsLoads: false },
+  )
+
+  const targets = measurementsOf(summaryOf(plan, [work])).flatMap(targetsIn)
+
+  expect(targets.map(({ name, metrics }) => [name, metrics.find((one) => one.name === 'ops')?.value])).toEqual([
+    ['/mnt/a', 50],
+    ['/mnt/b', 10],
+  ])
+})

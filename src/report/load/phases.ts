@@ -35,7 +35,7 @@ import {
   warningLines,
 } from '../terminal-text.ts'
 import { besideTable } from './beside.ts'
-import { blockSizesIn, noteOnEnds, notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
+import { blockSizesIn, noteOnEnds, notesOnSlower, type Share, targetsIn } from './targets.ts'
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
@@ -163,18 +163,16 @@ function nameOf({ phase, load, results }: LoadedPoint, parts: readonly string[])
 /** A mix has its total first, and then each operation and block size. The targets follow, if the line has several. */
 function rowsOfLoad(point: LoadedPoint, name: string): PhaseRow[] {
   const { metrics, results } = point
-  const figureOf = (op: string | null) => (metric: string) => {
-    const reading = tellingReading(point, metric, op)
-    return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
-  }
-  const total = { name, load: describeSizeAndDepth(point), figure: figureOf(null) }
-
   const ops = [...new Set(results.flatMap((stage) => stage.ops.map(({ op }) => op)))]
-  const targets = point.load.targets === undefined ? [] : targetsIn(results)
+  const targets = targetsIn(point)
   const rows = [
-    total,
-    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: `  ${op}`, load: '', figure: figureOf(op) })),
-    ...[...blockSizesIn(results), ...targets].map(rowOfTarget),
+    { name, load: describeSizeAndDepth(point), figure: figuresOf(point) },
+    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: `  ${op}`, load: '', figure: figuresOf(point, op) })),
+    ...[...blockSizesIn(point), ...targets].map((one) => ({
+      name: `  ${printable(one.name)}`,
+      load: '',
+      figure: figuresOf(one),
+    })),
   ]
 
   const all = [
@@ -184,14 +182,10 @@ function rowsOfLoad(point: LoadedPoint, name: string): PhaseRow[] {
   return rows.map((row) => ({ ...row, notes: row === rows.at(-1) ? all : [] }))
 }
 
-function rowOfTarget({ name, figure }: TargetFigures): Omit<PhaseRow, 'notes'> {
-  return {
-    name: `  ${printable(name)}`,
-    load: '',
-    figure(metric) {
-      const value = figure(metric)
-      return value === undefined ? '-' : formatMeasured(value, metricOf(metric)?.unit ?? 'count')
-    },
+function figuresOf(measured: Omit<Share, 'name'>, op: string | null = null): PhaseRow['figure'] {
+  return (metric) => {
+    const reading = tellingReading(measured, metric, op)
+    return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
   }
 }
 

@@ -1,11 +1,11 @@
 /** The figures of each target and block size of a line with several, and which targets are clearly slower. Pure. */
 
-import { metricOf, type StageSummary } from '../../criteria/mod.ts'
-import { areTooFew } from '../../shared/few-operations.ts'
+import { countBehind, readingIn, readingsOfOps, sumOfFigures } from '../../criteria/mod.ts'
+import { joinReadings, type Measurement } from '../../results/mod.ts'
 import { formatMeasured } from '../../shared/format.ts'
 import { compareNames } from '../../shared/names.ts'
-import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
-import { parseSize } from '../../shared/quantities.ts'
+import { medianOf, sum } from '../../shared/numbers.ts'
+import { shortSizeText } from '../../shared/quantities.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import type { TonedText } from '../shown.ts'
 
@@ -17,98 +17,66 @@ const LATENCY_FACTOR_MAX = 2
 const OPS_MIN = 30
 /** Up to this factor, the rates of the targets add up to their total. */
 const SUM_FACTOR_MAX = 1.1
-/** If a mix has both kinds of an operation or several sizes, each is an entry of its own: "/dev/sdb randread", "/dev/sdb randread 4KiB". */
-const OP_IN_NAME = / ((rand)?(read|write)( \d+\w*B)?|(multi_)?delete)$/
-const SIZE_IN_NAME = /(?<=^| )(rand(?:read|write)) (\d+\w*B)$/
 
-type Figures = StageSummary['ops'][number]
-
-export interface TargetFigures {
+/** What some named entries of a measurement have done together. */
+export interface Share extends Pick<Measurement, 'results' | 'metrics'> {
   readonly name: string
-  /** The mean of the runs. */
-  readonly count: number
-  /** The median of the runs. Undefined if one of them lacks it. */
-  figure(metric: string): number | undefined
 }
 
-/**
- * Returns the figures of each target (a device or folder) of a load that has several. Each figure is the median over `results`, the repeats
- * of that load.
- */
-export function targetsIn(results: readonly StageSummary[]): TargetFigures[] {
-  return entriesBy(results, (name) => name.replace(OP_IN_NAME, '')).sort((a, b) => compareNames(a.name, b.name))
+/** Returns the figures of each target (a device or folder) of a load that has several. */
+export function targetsIn(point: Measurement): Share[] {
+  const entries = (point.planned?.entries ?? []).flatMap(({ name, target }) => (target ? { name, row: target } : []))
+  return sharesOf(point, entries).sort((a, b) => compareNames(a.name, b.name))
 }
 
 /** Returns the figures of each size of a weighted `--block-size`, over all targets: reads first, and small blocks first. */
-export function blockSizesIn(results: readonly StageSummary[]): TargetFigures[] {
-  const partsOf = ({ name }: TargetFigures): { op: string; bytes: number } => {
-    const [, op = '', size = ''] = SIZE_IN_NAME.exec(name) ?? []
-    return { op, bytes: parseSize(size) ?? 0 }
-  }
-  return entriesBy(results, (name) => SIZE_IN_NAME.exec(name)?.[0]).sort(
-    (a, b) => partsOf(a).op.localeCompare(partsOf(b).op) || partsOf(a).bytes - partsOf(b).bytes,
-  )
+export function blockSizesIn(point: Measurement): Share[] {
+  const entries = (point.planned?.entries ?? [])
+    .flatMap(({ name, block }) => (block ? { name, ...block, row: `${block.op} ${shortSizeText(block.bytes)}` } : []))
+    .sort((a, b) => a.op.localeCompare(b.op) || a.bytes - b.bytes)
+  return sharesOf(point, entries)
 }
 
-/** Joins the named entries for whose names `rowOf` returns the same row, and leaves out those without one. */
-function entriesBy(results: readonly StageSummary[], rowOf: (name: string) => string | undefined): TargetFigures[] {
-  const ofRuns = results.map(({ jobs }) => Map.groupBy(jobs, ({ name }) => rowOf(name)))
-  const names = [...new Set(ofRuns.flatMap((byRow) => [...byRow.keys()]))].filter((name) => name !== undefined)
+/** Joins the entries with the same `row`, and leaves out those that the results lack. */
+function sharesOf(point: Measurement, entries: readonly { readonly name: string; readonly row: string }[]): Share[] {
+  const ran = entries.filter(({ name }) => point.results.some(({ jobs }) => jobs.some((job) => job.name === name)))
 
-  return names.map((name) => {
-    const runs = ofRuns.map((byRow) =>
-      (byRow.get(name) ?? []).flatMap(({ ops }) => ops).filter(({ op }) => countsInTotals(op)),
-    )
-    return {
-      name,
-      count: sum(runs.flat(), ({ count }) => count) / runs.length,
-      figure(metric) {
-        const values = runs.map((ops) => joinedValue(metric, ops))
-        return values.every((value) => value !== null) && !areTooFew(metric, runs.flat()) ? medianOf(values) : undefined
-      },
-    }
+  return [...Map.groupBy(ran, ({ row }) => row)].map(([row, own]) => {
+    const results = point.results.map((stage) => {
+      const jobs = stage.jobs.filter((job) => own.some(({ name }) => name === job.name))
+      const ops = jobs.flatMap((job) => job.ops).filter(({ op }) => countsInTotals(op))
+      return { ...stage, loads: undefined, ops, metrics: readingsOfOps([], sumOfFigures(ops) ?? ops[0] ?? null) }
+    })
+    return { name: row, results, metrics: joinReadings(results) }
   })
 }
 
-/** Results have the percentiles of an entry for each operation, so those of a mix are unknown. */
-function joinedValue(name: string, ops: readonly Figures[]): number | null {
-  const metric = metricOf(name)
-  const values = ops.map((one) => metric?.ofOp?.(one) ?? null)
-  if (metric?.isRate) return values.some((value) => value !== null) ? sum(values, (value) => value ?? 0) : null
-  if (values.length === 1) return values[0] ?? null
-
-  const timed = ops.filter(({ count }) => count > 0)
-  const weights = timed.map(({ count }) => count)
-  return name === 'mean'
-    ? meanOfAll(
-        timed.map(({ meanUs }) => meanUs),
-        weights,
-      )
-    : null
+function valueIn({ metrics }: Share, metric: string): number | undefined {
+  return readingIn(metrics, metric)?.value
 }
 
 /**
  * Returns a warning for each target that is clearly slower than the median of the others: it has less than 75 % of their rate, or at a
  * fixed rate more than twice their mean latency. There is none if the others typically did fewer than 30 operations.
  */
-export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: boolean): TonedText[] {
+export function notesOnSlower(targets: readonly Share[], isFixedRate: boolean): TonedText[] {
   return targets.flatMap((target) => {
     const others = targets.filter((one) => one !== target)
-    if (medianOf(others.map(({ count }) => count)) < OPS_MIN) return []
+    if (medianOf(others.map(({ results }) => countBehind('ops', results, null) / results.length)) < OPS_MIN) return []
 
-    const usual = (metric: string): number => medianOf(others.flatMap(({ figure }) => figure(metric) ?? []))
+    const usual = (metric: string): number => medianOf(others.flatMap((one) => valueIn(one, metric) ?? []))
     const whose = others.length === 1 ? others[0]?.name : 'the others'
     const note = (own: string, theirs: string): TonedText => ({
       text: `${target.name} is clearly slower: ${own}, against ${theirs} for ${whose}`,
       tone: 'warning',
     })
 
-    const rate = target.figure('ops') ?? 0
+    const rate = valueIn(target, 'ops') ?? 0
     if (rate < RATE_SHARE_MIN * usual('ops')) {
       return note(`${formatMeasured(rate, 'ops/s')} ops/s`, formatMeasured(usual('ops'), 'ops/s'))
     }
 
-    const mean = target.figure('mean') ?? 0
+    const mean = valueIn(target, 'mean') ?? 0
     const takesLonger = isFixedRate && mean > LATENCY_FACTOR_MAX * usual('mean')
     return takesLonger ? note(`a mean of ${formatMeasured(mean, 'us')}`, formatMeasured(usual('mean'), 'us')) : []
   })
@@ -118,8 +86,8 @@ export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: bo
  * Returns a note if the rates of the targets add up to clearly more than `total`, ops/s. That happens with --once: a fast target ends
  * early, and its rate only counts its own time.
  */
-export function noteOnEnds(targets: readonly TargetFigures[], total: number): TonedText[] {
-  const addsUp = sum(targets, ({ figure }) => figure('ops') ?? 0) <= SUM_FACTOR_MAX * total
+export function noteOnEnds(targets: readonly Share[], total: number): TonedText[] {
+  const addsUp = sum(targets, (one) => valueIn(one, 'ops') ?? 0) <= SUM_FACTOR_MAX * total
   return addsUp
     ? []
     : [{ text: 'the targets ended at different times; the total is all work in the time of the slowest' }]

@@ -131,10 +131,10 @@ function bytesIn(results: readonly StageSummary[]): NonNullable<LoadDone['bytes'
   return { read: bytesOf('get'), written: bytesOf('put') }
 }
 
-/** The metrics of a row with a neighbour are those of its main load, but the machines have worked for both. */
-function throughputOf({ neighbour, metrics, results }: LoadedPoint, bytes: number): number | null {
-  if (neighbour === null) return readingIn(metrics, 'throughput')?.value ?? null
-  return bytes === 0 ? null : bytes / 2 ** 20 / sum(results, ({ seconds }) => seconds)
+/** The machines have worked for all loads of a row, and its metrics may leave one out. */
+function throughputOf(point: LoadedPoint, bytes: number): number | null {
+  if (!hasSeveralLoads(point)) return readingIn(point.metrics, 'throughput')?.value ?? null
+  return bytes === 0 ? null : bytes / 2 ** 20 / sum(point.results, ({ seconds }) => seconds)
 }
 
 /** The limits of entries may leave lanes idle. */
@@ -165,9 +165,9 @@ function deliveryOf(point: LoadedPoint, tally: MachineTally, { servers }: RowFig
 }
 
 /** A plan only knows the size of the data if it has written that data. */
-function dataOf({ stage, counted, results }: LoadedPoint): Delivery['data'] {
-  const planned = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.load ?? {}
+function dataOf({ planned, results }: LoadedPoint): Delivery['data'] {
+  const load = planned?.load ?? {}
   const hasHoles = results.some(({ agents }) => agents.some(({ reach }) => reach?.hollowFile != null))
-  if (hasHoles || ['fill', 'dedup_factor', 'compress_factor'].some((part) => part in planned)) return 'reducible'
-  return planned.size === undefined ? 'unknown' : 'random'
+  if (hasHoles || ['fill', 'dedup_factor', 'compress_factor'].some((part) => part in load)) return 'reducible'
+  return load.size === undefined ? 'unknown' : 'random'
 }

@@ -16,8 +16,7 @@ const SIZE_FACTOR_MAX = 2
 const READ_SHARE_GAP_MAX = 0.25
 
 export interface SlowDisk extends DiskUse {
-  readonly equals: number
-  /** Their median time for an operation, µs. */
+  /** The median time of its equals for an operation, µs. */
   readonly usualUs: number
 }
 
@@ -52,7 +51,7 @@ function slowInFamily(family: readonly DiskUse[]): SlowDisk[] {
     const isSlow = (disk: DiskUse): boolean => disk.value >= Math.max(SLOWER_MIN * usualUs, usualUs + SLOWER_US_MIN)
     const isOnlyOne = isSlow(slowest) && (next === undefined || !isSlow(next))
     // A disk that reports no times would make any other look slow.
-    return isOnlyOne && usualUs > 0 ? [{ ...slowest, equals: equals.length, usualUs }] : []
+    return isOnlyOne && usualUs > 0 ? [{ ...slowest, usualUs }] : []
   })
   return slow.length === 1 || slow.length < servers.length / 2 ? slow : []
 }

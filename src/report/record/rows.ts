@@ -17,6 +17,7 @@ import {
 } from '../../criteria/mod.ts'
 import { type JudgedRow, type JudgedStep, type Requirement, requirementsOf } from '../../results/mod.ts'
 import { formatCount } from '../../shared/format.ts'
+import { stepsText } from '../headlines.ts'
 import type { RecordRow, RecordStep } from './types.ts'
 
 /** The figures of each step of a curve. */
@@ -73,7 +74,7 @@ function measuredIn(check: Check, leftOut: Partial<LimitValues> = {}): string {
 
 /** Returns one step of a load curve for a record: its settings, its figures, and the result of each limit that it must meet. */
 export function describeStep(stage: StageOutline, { point, limits }: JudgedStep): RecordStep {
-  const settings = point.steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
+  const settings = stepsText(point)
   const readings = STEP_METRICS.flatMap((name) => readingIn(point.metrics, name) ?? [])
   const isJudged = requirementsOf(stage).some(({ limit }) => limit?.metric === 'p99')
 

@@ -57,8 +57,8 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
 }
 
 function withLoad(point: Measurement, agents: number): LoadedPoint {
-  const { stage, answer, all, part, sequences } = point
-  const load = stage?.iterations.find(({ sequence }) => sequence === sequences[0])?.load
+  const { stage, answer, all, part } = point
+  const load = point.planned?.load
   const isSwept = stage?.sweep !== undefined && part.startsWith(stage.name)
 
   const written = answer === null ? {} : loadOfPoint(point, load ?? {}, all.map(ofMainLoad), agents)

@@ -24,8 +24,7 @@ export function leadersOf(decisions: readonly DecisionLine[], moments: Moments):
     const next = inOrder[index + 1]
     const lost = lossOf(period.term, moments)
     const to = lost === undefined ? (next?.from ?? null) : Math.max(period.from, lost.at)
-    const fromSequence = agreed.find(({ term }) => term === period.term)?.sequence ?? null
-    return { ...period, to, fromSequence, lostReason: lost?.reason ?? '' }
+    return { ...period, to, lostReason: lost?.reason ?? '' }
   })
 }
 

@@ -66,7 +66,7 @@ export function timedStagesOf(summary: RunSummary, decisions: readonly DecisionL
 }
 
 /** A clock that wasn't compared may be hours off. */
-function withKnownClocks(agents: readonly Agent[]): readonly Agent[] {
+export function withKnownClocks(agents: readonly Agent[]): readonly Agent[] {
   const compared = agents.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
   return compared.length > 0 ? compared : agents
 }

@@ -171,8 +171,6 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       ...summarizeTimes(one),
     })),
     failures,
-    steady: null,
-    repeated: null,
     ...verifiedBy(processes),
     ...faultOfCredentials(processes),
     ...watchedBy(processes),

@@ -19,6 +19,8 @@ export interface Measurement extends AnswerPoint {
   readonly role: IterationOutline['role']
   /** Undefined if the plan is unknown. */
   readonly stage: StageOutline | undefined
+  /** Its first iteration, as the plan has it. */
+  readonly planned: IterationOutline | undefined
   /** Undefined if the stage's `concurrency` says it all, or if the plan is unknown. */
   readonly depths: readonly Depth[] | undefined
   /** Null if its stage only sets up, or is still being judged. */
@@ -29,13 +31,15 @@ export interface Measurement extends AnswerPoint {
 export function measurementsOf({ answers, stages, outline }: RunSummary): Measurement[] {
   const bySequence = new Map(stages.map((result) => [result.sequence, result]))
   const resultsOf = (sequences: readonly number[]) => sequences.flatMap((one) => bySequence.get(one) ?? [])
-  const planned = new Map(
-    outline.stages.flatMap((stage) => stage.iterations.map((one) => [one.sequence, { ...one, stage }])),
+  const plans = new Map(
+    outline.stages.flatMap((stage) => stage.iterations.map((planned) => [planned.sequence, { stage, planned }])),
   )
 
   const measurementOf = (point: AnswerPoint, answer: Answer | null): Measurement => {
-    const { stage, depths, role = 'answer' } = planned.get(point.sequences[0] ?? 0) ?? {}
-    return { ...point, results: resultsOf(point.counted), all: resultsOf(point.sequences), role, stage, depths, answer }
+    const { stage, planned } = plans.get(point.sequences[0] ?? 0) ?? {}
+    const { depths, role = 'answer' } = planned ?? {}
+    const results = resultsOf(point.counted)
+    return { ...point, results, all: resultsOf(point.sequences), role, stage, planned, depths, answer }
   }
 
   const answered = new Set(answers.flatMap(({ sequences }) => sequences))
@@ -47,7 +51,16 @@ export function measurementsOf({ answers, stages, outline }: RunSummary): Measur
 }
 
 /** Returns the figures of a measurement as summary.json stores them. */
-export function storedPoint({ results, all, role, stage, depths, answer, ...stored }: Measurement): AnswerPoint {
+export function storedPoint({
+  results,
+  all,
+  role,
+  stage,
+  planned,
+  depths,
+  answer,
+  ...stored
+}: Measurement): AnswerPoint {
   return stored
 }
 

@@ -42,48 +42,31 @@ export interface ResultFolder {
 
 /**
  * Reads a result folder into memory. All files except the summary may be missing: a plan that ended early has none. Large logs are
- * thinned out: see `read-logs.ts`. `inspected`: the summary from `rebuildResults`, which has read them already. Throws ResultsError.
+ * thinned out: see `read-logs.ts`. `inspected`: the summary from `rebuildResults`, which has read them already. If that names damaged
+ * files, a file that can't be read counts as empty. Throws ResultsError.
  */
 export async function readResults(
   dir: string,
   { inspected, ...options }: LogOptions & { readonly inspected?: RunSummary | undefined } = {},
 ): Promise<ResultFolder> {
+  const remains = inspected?.damaged === undefined ? undefined : inspected
+  const or = <T>(reading: Promise<T>, rest: T): Promise<T> => (remains ? reading.catch(() => rest) : reading)
+
   const read = await asShown(dir, {
-    summary: await readStoredSummary(dir),
-    decisions: await readDecisions(dir),
-    plan: await readText(planFileIn(dir), ''),
+    // `inspected` is shown already, so it no longer has the hash and the texts that must be found here.
+    summary: await (remains ? or(readStoredSummary(dir), remains) : readStoredSummary(dir)),
+    decisions: await or(readDecisions(dir), []),
+    plan: await or(readText(planFileIn(dir), ''), ''),
   })
   const summary = inspected ?? read.summary
   return {
     ...read,
-    observed: await readObserved(dir),
-    perf: await readPerf(dir, summary, options),
-    totals: await readTotals(dir, summary, options),
-    ...(await readHeatRows(dir, summary)),
-    latencies: await readLatencies(dir, summary, options),
-  }
-}
-
-/**
- * Reads what a page can show of a damaged result folder. A file that can't be read counts as empty, because `summary` names the damaged
- * files already.
- */
-export async function readRemains(dir: string, summary: RunSummary): Promise<ResultFolder> {
-  const { decisions, plan } = await asShown(dir, {
-    // `summary` is shown already, so it no longer has the hash and the texts that must be found here.
-    summary: await readStoredSummary(dir).catch(() => summary),
-    decisions: await readDecisions(dir).catch(() => []),
-    plan: await readText(planFileIn(dir), '').catch(() => ''),
-  })
-  return {
-    summary,
-    decisions,
-    observed: await readObserved(dir).catch(() => []),
-    plan,
-    perf: await readPerf(dir, summary).catch(() => []),
-    totals: await readTotals(dir, summary).catch(() => []),
-    ...(await readHeatRows(dir, summary).catch(() => ({}))),
-    latencies: await readLatencies(dir, summary).catch(() => []),
+    summary: remains ?? read.summary,
+    observed: await or(readObserved(dir), []),
+    perf: await or(readPerf(dir, summary, options), []),
+    totals: await or(readTotals(dir, summary, options), []),
+    ...(await or(readHeatRows(dir, summary), {})),
+    latencies: await or(readLatencies(dir, summary, options), []),
   }
 }
 

@@ -179,6 +179,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     stage,
     input,
     iterations: excused,
+    points,
     lacking,
     expected: [...expected, ...limited, ...standing, ...nothingMeasured(excused)],
   })
@@ -227,8 +228,8 @@ function addCausesOfPoint(point: Measurement, stage: StageOutline, run: Run): vo
 
   // Until the last round has run, it may still become steady.
   const last = point.results.at(-1)
-  if (last?.steady && point.steady?.isSteady === false && hasAllRounds(point, stage, run)) {
-    addCauses(last, [causeOf('NOT_STEADY', { rounds: last.steady.rounds, reason: describeUnsteady(point.steady) })])
+  if (last !== undefined && point.steady?.isSteady === false && hasAllRounds(point, stage, run)) {
+    addCauses(last, [causeOf('NOT_STEADY', { rounds: point.steady.rounds, reason: describeUnsteady(point.steady) })])
   }
 
   if (!isJudged(point)) return
@@ -244,10 +245,8 @@ function isJudged({ isChosen, provesRate = false }: Measurement): boolean {
 }
 
 /** Tells whether every planned round of a point has a result. */
-function hasAllRounds({ sequences }: Measurement, { iterations }: StageOutline, run: Run): boolean {
-  const first = iterations.find(({ sequence }) => sequence === sequences[0])
-  const rounds = iterations.filter((one) => first !== undefined && pointKeyOf(one) === pointKeyOf(first))
-
+function hasAllRounds({ planned }: Measurement, { iterations }: StageOutline, run: Run): boolean {
+  const rounds = iterations.filter((one) => planned !== undefined && pointKeyOf(one) === pointKeyOf(planned))
   return rounds.every(({ sequence }) => run.bySequence.has(sequence))
 }
 

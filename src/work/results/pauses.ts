@@ -148,7 +148,8 @@ export class PauseDetector {
       stills: this.#stills,
     }
     for (const activity of activities) {
-      const watch = this.#ops.getOrInsertComputed(activity.op, (op) => new OpWatch(op))
+      const watch = this.#ops.get(activity.op) ?? new OpWatch(activity.op)
+      this.#ops.set(activity.op, watch)
       const hasEnded = activity.succeeded + activity.failed > watch.last.succeeded + watch.last.failed
       if (hasEnded || activity.waiting > 0) this.#noteTry(moment)
       watch.read(activity, moment)

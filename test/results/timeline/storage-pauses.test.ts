@@ -40,7 +40,7 @@ it.each([
     byOp: [{ ...burst, op: 'get', gapMs: 100, succeededBefore: 50 }],
     succeededAfter: 1000,
   }
-  const work = { ...gets(10, 1, { pauses: [{ op: 'get', fromMs: 500, ms: 4000 }], failing, actions }), seconds: 20 }
+  const work = { ...gets(2000, 1, { pauses: [{ op: 'get', fromMs: 500, ms: 4000 }], failing, actions }), seconds: 20 }
   const summary = summaryOf(planOf(`type: execute, duration: 20s, ${DURING}, expect: { ${limit} }`), [work])
 
   const check = summary.checks.find(({ name }) => name.endsWith('pause_below'))
@@ -86,7 +86,7 @@ it('joins the outage that two agents saw, and names it in the headline', () => {
 
 it('joins one pause that agents saw at different times of their loads, and keeps two pauses apart', () => {
   const pausesWith = (fromMs: number) => {
-    const first = { ...gets(10, 1, { pauses: [{ op: 'get', fromMs: 5000, ms: 2000 }] }), seconds: 10 }
+    const first = { ...gets(2000, 1, { pauses: [{ op: 'get', fromMs: 5000, ms: 2000 }] }), seconds: 10 }
     const late = { ...gets(10, 1, { pauses: [{ op: 'get', fromMs, ms: 2100 }] }), seconds: 10, lateStartMs: 2500 }
     const { stages } = summaryOf(planOf('type: execute'), [[first, late]], { agents: ['a', 'b'] })
     return stages[0]?.pauses.map((one) => [one.agents.join(), one.fromMs])

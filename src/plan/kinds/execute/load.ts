@@ -1,11 +1,11 @@
 /** Says which load a workload is, so that results can tell equal loads from different ones. Pure. */
 
-import { joinedLoads, type Load, loadFrom, withNeighbourLoad } from '../../../criteria/mod.ts'
+import { joinedLoads, type Load, loadFrom, type PlannedEntry, withNeighbourLoad } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
 import { sha256 } from '../../../shared/sha256.ts'
 import { jobsFault } from '../../../work/lanes/job-positions.ts'
-import { neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
+import { isNeighbour, neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import { isFixedRate } from '../../../work/rates.ts'
@@ -47,6 +47,20 @@ function loadOfEntries(work: ExecuteWork, earlierPuts: EarlierPuts): Load {
     path_selection: work.pathSelection !== 'random' && work.pathSelection,
     accelerators: work.pace?.accelerators,
     pace: work.pace && `${work.pace.batch} per ${work.pace.computeMs}ms`,
+  })
+}
+
+/** Returns the named entries of the main load that stand for one of its targets, or for one of the block sizes of an operation. */
+export function entriesOf(all: readonly WorkloadOp[]): PlannedEntry[] {
+  const ops = all.filter((op) => !isNeighbour(op))
+  const hasTargets = new Set(ops.map(({ laneGroup }) => laneGroup)).size > 1
+
+  return ops.flatMap((entry) => {
+    const { name, laneGroup: target, blockBytes: bytes = 0 } = entry
+    const op = opText(entry)
+    const hasSizes = ops.some((other) => opText(other) === op && other.blockBytes !== entry.blockBytes)
+    if (name === undefined || !(hasTargets || hasSizes)) return []
+    return { name, ...(hasTargets && { target }), ...(hasSizes && { block: { op, bytes } }) }
   })
 }
 

@@ -2,6 +2,7 @@
 
 import { describeDamage, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import { warningTopics } from '../../warnings.ts'
+import { withKnownClocks } from '../../window/run-times.ts'
 import type { ComparedRun } from '../types.ts'
 import { type Settings, settingsOf } from './settings.ts'
 import { type Logs, type MeasuredStep, measuredSteps } from './steps.ts'
@@ -60,10 +61,7 @@ export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): Me
 
 /** When a run began and ended, on the plan's clock: UTC, ms. Null if no agent has reported. */
 export function periodOf({ stages }: RunSummary): { readonly from: number; readonly until: number } | null {
-  const all = stages.flatMap(({ agents }) => agents)
-  // A clock that wasn't compared may be hours off.
-  const compared = all.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
-  const agents = compared.length > 0 ? compared : all
+  const agents = withKnownClocks(stages.flatMap((stage) => stage.agents))
   if (agents.length === 0) return null
 
   return {

@@ -6,13 +6,12 @@
 import { z } from 'zod'
 import {
   causeOf,
-  type Figures,
   type Outline,
   type RunSummary,
   readingsOf,
   type StageSummary,
+  sumOfFigures,
 } from '../../../criteria/mod.ts'
-import { countsInTotals } from '../../../work/operations.ts'
 import { failureCause, failuresOf } from '../../figures/failures.ts'
 import { diagnosticOf } from '../../verdict/views.ts'
 import { failuresIn } from './failures.ts'
@@ -75,25 +74,5 @@ function upgradedStage(stage: StageSummary): StageSummary {
   const diagnostics = (stage.notes ?? []).map(
     (text) => ofAgents.find((one) => one.text === text) ?? diagnosticOf(causeOf('OTHER_NOTE', { text }), stage),
   )
-  return { ...stage, diagnostics, metrics: readingsOf(stage, together(stage.ops)) }
-}
-
-/** Percentiles can't be added up, so all operations together have none. */
-function together(all: readonly Figures[]): Figures | null {
-  const ops = all.filter(({ op }) => countsInTotals(op))
-  if (ops.length < 2) return null
-  const sum = (of: (one: Figures) => number): number => ops.reduce((total, one) => total + of(one), 0)
-  const count = sum((one) => one.count)
-  const unknown = Number.NaN
-  return {
-    op: '',
-    count,
-    bytes: sum((one) => one.bytes),
-    errors: sum((one) => one.errors),
-    opsPerSecond: sum((one) => one.opsPerSecond),
-    mibPerSecond: sum((one) => one.mibPerSecond),
-    meanUs: sum((one) => one.meanUs * one.count) / count,
-    maxUs: Math.max(...ops.map((one) => one.maxUs)),
-    ...{ minUs: unknown, p50Us: unknown, p90Us: unknown, p95Us: unknown, p99Us: unknown, p999Us: unknown },
-  }
+  return { ...stage, diagnostics, metrics: readingsOf(stage, sumOfFigures(stage.ops)) }
 }

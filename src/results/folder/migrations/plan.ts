@@ -1,5 +1,6 @@
 /**
- * Gets from a folder's plan what older formats lack: formats 1 and 2 have no outline, formats up to 8 no loads, and those up to 10 no depths.
+ * Gets from a folder's plan what older formats lack: formats 1 and 2 have no outline, formats up to 8 no loads, those up to 10 no depths,
+ * and those up to 12 no entries.
  * It loads the parser of plans, so only `loadPlanMigration` imports it.
  */
 
@@ -21,18 +22,18 @@ export function outlineAsItRan(yaml: string, run: Pick<RunSummary, 'format' | 'a
 }
 
 /**
- * Returns a summary from before format 11 with `load`, `depths` and `sweep` in its outline, which rows, comparisons and charts need. They come
- * from the plan in `yaml`, and stay unknown if that can't be read. Formats 9 and 10 keep their own loads, unless a stage mixes block
- * sizes, because they lack its shares. Any other summary is returned as it is.
+ * Returns a summary from before format 13 with `load`, `depths`, `entries` and `sweep` in its outline, which rows, comparisons and charts
+ * need. They come from the plan in `yaml`, and stay unknown if that can't be read. Formats 9 and 10 keep their own loads, unless a stage
+ * mixes block sizes, because they lack its shares. Formats 11 and 12 only lack the entries of a line. Any other summary is returned as it is.
  */
 export function withLoads(summary: RunSummary, yaml: string): RunSummary {
-  const { format, outline } = summary
-  if (format >= 11) return summary
+  const { format, outline, line } = summary
+  if (format >= (line === undefined ? 11 : 13)) return summary
 
   const mixesSizes = outline.stages.some(({ iterations }) =>
     iterations.some(({ load }) => load?.block_size?.includes(' + ')),
   )
-  const keepsLoads = format >= 9 && !mixesSizes
+  const keepsLoads = format >= 11 || (format >= 9 && !mixesSizes)
   const isOfLine = format < 9 && yaml.startsWith('# Made by "paceline load"')
   const today = outlineAsItRan(yaml, summary).stages.flatMap(({ iterations }) => iterations)
   const stages = outline.stages.map((stage) => ({
@@ -40,9 +41,14 @@ export function withLoads(summary: RunSummary, yaml: string): RunSummary {
     // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.
     ...(isOfLine && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
     iterations: stage.iterations.map((one) => {
-      const { name, load, depths } = today[one.sequence - 1] ?? {}
+      const { name, load, depths, entries } = today[one.sequence - 1] ?? {}
       if (name !== one.name || load === undefined) return one
-      return { ...one, ...(!keepsLoads && { load }), ...(depths && { depths }) }
+      return {
+        ...one,
+        ...(!keepsLoads && { load }),
+        ...(depths && format < 11 && { depths }),
+        ...(entries && { entries }),
+      }
     }),
   }))
   return { ...summary, outline: { ...outline, stages } }
