@@ -9,7 +9,7 @@ import { endCleanup } from './kinds/cleanup/hidden-objects.ts'
 import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
 import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
-import { CONTROL, GIVE_UP } from './lanes/counters/board.ts'
+import { CONTROL, GIVE_UP, GO, NOT_STOPPED } from './lanes/counters/board.ts'
 import { NewsClock } from './lanes/counters/news.ts'
 import { driveFileLanes, driveRequestLanes } from './lanes/drivers.ts'
 import { hasHugeBuffers } from './lanes/huge-pages.ts'
@@ -26,12 +26,6 @@ import { native } from './system/native.ts'
 const BEAT_MS = 200
 /** How often a thread that waits for its start lets its timers run, ms. */
 const TIMERS_MS = 200
-
-/** Values of `CONTROL.GO`. Any other value cancels the job. */
-const WAIT = 0
-const START = 1
-/** The value of `CONTROL.STOP` until a stop is requested. */
-const NOT_STOPPED = 0
 
 /** What the lanes of one kind of stage do. The rest of each kind is in src/io/kinds. */
 interface LaneKind<Work extends LaneWork = LaneWork> {
@@ -101,9 +95,9 @@ async function runLanes(shared: JobOnThread, engine: EngineLine): Promise<void> 
 
   engine.tell('onReady', id)
   if (remote !== null) await renewUntilStart(shared, remote)
-  Atomics.wait(control, CONTROL.GO, WAIT)
+  Atomics.wait(control, CONTROL.GO, GO.WAIT)
   const [first] = lanes
-  if (Atomics.load(control, CONTROL.GO) !== START || first === undefined) return
+  if (Atomics.load(control, CONTROL.GO) !== GO.START || first === undefined) return
 
   timing.toEngineClock = clockOrigin()
   timing.startAt = startOf(job) - timing.toEngineClock
@@ -131,7 +125,7 @@ async function connect(remote: Remote, { work, assignments }: Job): Promise<void
  * no timer. So it blocks for short times, and not at all during a renewal.
  */
 async function renewUntilStart({ job, control }: JobOnThread, remote: Remote): Promise<void> {
-  while (Atomics.wait(control, CONTROL.GO, WAIT, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out') await sleep(0)
+  while (Atomics.wait(control, CONTROL.GO, GO.WAIT, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out') await sleep(0)
   while (startOf(job) - now() > 3 * TIMERS_MS && Atomics.load(control, CONTROL.STOP) === NOT_STOPPED)
     await sleep(TIMERS_MS)
 }

@@ -1,7 +1,7 @@
 /** Controls lanes that have received their job: start, stop, or cancel. */
 
 import { now } from '../system/clock.ts'
-import { type Board, CONTROL, FINISH, openBoard } from './counters/board.ts'
+import { type Board, CONTROL, FINISH, GO, NOT_STOPPED, openBoard, STOPPED } from './counters/board.ts'
 import type { ErrorCount, Job, LaneAssignment, PutNotes, ThreadFacts } from './jobs.ts'
 import type { OpLog } from './op-log.ts'
 import type { LaneThread } from './pool.ts'
@@ -63,7 +63,7 @@ export class Launched {
   /** Lets the lanes start at `startAt`, by the engine's clock, ms. */
   start(startAt: number): void {
     new Float64Array(this.job.clock)[0] = startAt
-    this.#go(1)
+    this.#go(GO.START)
   }
 
   #go(value: number): void {
@@ -73,7 +73,7 @@ export class Launched {
 
   stop(): void {
     noteStop(this.job, now())
-    Atomics.store(this.control, CONTROL.STOP, 1)
+    Atomics.store(this.control, CONTROL.STOP, STOPPED)
     Atomics.notify(this.control, CONTROL.STOP)
     for (const thread of this.threads) thread.stopJob(this.job.id)
   }
@@ -81,14 +81,14 @@ export class Launched {
   /** Ends the load as if its time were up: the lanes finish their operations, and begin no more. */
   finish(): void {
     noteStop(this.job, now())
-    Atomics.compareExchange(this.control, CONTROL.STOP, 0, FINISH)
+    Atomics.compareExchange(this.control, CONTROL.STOP, NOT_STOPPED, FINISH)
     Atomics.notify(this.control, CONTROL.STOP)
   }
 
   /** Ends the lanes before they have done anything, and waits for their threads. Does nothing after the start. */
   async cancel(): Promise<void> {
-    if (Atomics.load(this.control, CONTROL.GO) !== 0) return
-    this.#go(2)
+    if (Atomics.load(this.control, CONTROL.GO) !== GO.WAIT) return
+    this.#go(GO.CANCEL)
     await Promise.allSettled(this.done)
   }
 }

@@ -42,8 +42,10 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
   const op = new Operation()
   const progress = new HttpProgress(lane)
   op.progress = progress
-  let last = performance.now()
-  startLane(lane, last, script.measuredFrom)
+  let endedAt = performance.now()
+  startLane(lane, endedAt, script.measuredFrom)
+
+  // One round for each operation. Its steps stay in this function, because each further promise lowers the rate.
   for (;;) {
     if (Atomics.load(lane.control, CONTROL.DONE) !== 0) lane.recorder.noteFirstDone()
     const next = script.next(op, true)
@@ -51,10 +53,11 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
     if (next === 'later') {
       const { heldUntil = 0 } = script
       await (heldUntil > 0 ? pauseUntil(lane, heldUntil) : (script.wait ?? pause(LOOK_MS)))
-      last = performance.now()
-      if (isStopped(lane) || last >= script.deadline) break
+      endedAt = performance.now()
+      if (isStopped(lane) || endedAt >= script.deadline) break
       continue
     }
+
     const startAt = Math.max(op.startAt, script.resumeAt)
     op.begunAt = performance.now()
     // If the lane is free and the operation is due before the deadline, a late timer doesn't cancel it.
@@ -70,23 +73,22 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
     }
     if (isStopped(lane) || readyAt >= script.deadline) {
       script.drop?.(op)
-      last = op.begunAt
+      endedAt = op.begunAt
       break
     }
+
     // With a fixed rate, the operation was chosen long before, when other gateways were busy.
     const balance = op.action?.balance
     if (balance !== undefined) op.store = balance.enter(op.at)
-    const store = 'stat' in op.at ? (op.at as HttpStore) : null
+    const store = httpStoreOf(op)
+
+    // One round for each attempt.
     for (;;) {
       op.error = undefined
       op.endedAt = op.begunAt
       op.firstByteAt = 0
       const check = op.verifies ? new Comparison(op, lane.pools) : null
-      const attemptAt = performance.now()
-      progress.begin(attemptAt)
-      lane.recorder.set(HEAD.IS_REPEAT, Number(op.attempt > 1))
-      const { toEngineClock } = lane.timing
-      lane.recorder.begin(op.action?.op ?? -1, attemptAt + toEngineClock, (op.startAt || attemptAt) + toEngineClock)
+      showAttempt(lane, op, progress)
       try {
         op.answer = await (store === null ? performOnFile(op, thread, lane) : sendToStore(op, store, lane, check))
         if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLongError(op.answer, op.ref.size)
@@ -98,9 +100,10 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
         op.endedAt = performance.now() - (check?.ms ?? 0)
         op.movingMs += progress.end(op.endedAt)
       }
-      const again = script.end(op)
-      if (again === 0) break
-      await pauseUntil(lane, again)
+
+      const retryAt = script.end(op)
+      if (retryAt === 0) break
+      await pauseUntil(lane, retryAt)
       // The wait for a lease isn't part of the operation's time.
       if (lacksLease(lane)) op.begunAt += await untilLeased(lane)
       if (isStopped(lane)) {
@@ -111,22 +114,42 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
       op.attempt++
     }
     balance?.leave()
-    last = op.endedAt
+    endedAt = op.endedAt
   }
+
   while (script.last?.(op) === true) {
-    if (lacksLease(lane)) await untilLeased(lane)
-    const store = 'stat' in op.at ? (op.at as HttpStore) : null
-    op.begunAt = performance.now()
-    try {
-      await (store === null ? performOnFile(op, thread, lane) : sendToStore(op, store, lane, null))
-    } catch (error) {
-      op.error = error
-    }
-    if (store !== null) op.endedAt = performance.now()
-    clearProgress(lane)
+    await performAfterLoad(op, lane, thread)
     script.end(op)
   }
-  script.finish(last)
+  script.finish(endedAt)
+}
+
+/** Null if the operation is on a file. */
+function httpStoreOf(op: Operation): HttpStore | null {
+  return 'stat' in op.at ? (op.at as HttpStore) : null
+}
+
+/** Shows on the lane's board that an attempt begins now. */
+function showAttempt({ recorder, timing }: LaneContext, op: Operation, progress: HttpProgress): void {
+  const attemptAt = performance.now()
+  const { toEngineClock } = timing
+  progress.begin(attemptAt)
+  recorder.set(HEAD.IS_REPEAT, Number(op.attempt > 1))
+  recorder.begin(op.action?.op ?? -1, attemptAt + toEngineClock, (op.startAt || attemptAt) + toEngineClock)
+}
+
+/** Performs an operation of `Script.last`, with one attempt, and notes its times and its error in `op`. */
+async function performAfterLoad(op: Operation, lane: LaneContext, thread: FileThread | null): Promise<void> {
+  if (lacksLease(lane)) await untilLeased(lane)
+  const store = httpStoreOf(op)
+  op.begunAt = performance.now()
+  try {
+    await (store === null ? performOnFile(op, thread, lane) : sendToStore(op, store, lane, null))
+  } catch (error) {
+    op.error = error
+  }
+  if (store !== null) op.endedAt = performance.now()
+  clearProgress(lane)
 }
 
 /** Waits until `at` (by the thread's clock, ms), or until the stage is stopped. */

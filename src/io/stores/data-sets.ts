@@ -7,15 +7,12 @@ import { isKeptBase, KEPT } from '../../work/objects/data-sets.ts'
 import type { StoreOptions } from '../../work/types.ts'
 import { checkAllowed } from '../system/containment.ts'
 import { closing } from '../system/disposables.ts'
-import { Persistence } from './http/persistence.ts'
 import type { HttpStore } from './http/store.ts'
-import { openRemote, type StorageAccess, settingsFor } from './remote.ts'
+import { openForFewRequests, type StorageAccess, settingsFor } from './remote.ts'
 
 /** A search for other data sets gives up after this many folders, or pages of a listing. */
 const FOLDERS_MAX = 1000
 const PAGES_MAX = 50
-/** Of one request. */
-const REQUEST_MS = 10_000
 /** Sorts right after a slash. */
 const PAST_FOLDER = '0'
 
@@ -102,8 +99,6 @@ async function withBucket<T>(
   options: StoreOptions,
   use: (store: HttpStore) => Promise<T>,
 ): Promise<T> {
-  const persistence = new Persistence({ limitMs: REQUEST_MS, isLimitFixed: true })
-  const settings = await settingsFor([uri], access, options)
-  using remote = closing(await openRemote(settings, { persistence, timeoutMs: REQUEST_MS }))
+  using remote = closing(await openForFewRequests(await settingsFor([uri], access, options)))
   return await use(remote.open(asFolder(uri)))
 }

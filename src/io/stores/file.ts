@@ -16,6 +16,7 @@ import { supports } from '../../shared/schemes.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import { UNKNOWN_VARIANT } from '../../work/contents/variants.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../work/limits.ts'
+import { parentFolderOf } from '../../work/objects/collections.ts'
 import { OPERATIONS, OPS } from '../../work/operations.ts'
 import { pageAligned } from '../system/direct-io.ts'
 import { fsPath, showName } from '../system/names.ts'
@@ -148,9 +149,9 @@ export class FileStore implements QueueStore {
   }
 
   #writeFolder(op: Operation, queue: RequestQueue, slot: number, dir: string): void {
-    const cut = dir.lastIndexOf('/', dir.length - 2) + 1
+    const parent = parentFolderOf(dir)
     this.#folders.forget(this.#root + dir)
-    this.#writeName(op, queue, slot, dir.slice(0, cut), dir.slice(cut, -1))
+    this.#writeName(op, queue, slot, parent, dir.slice(parent.length, -1))
   }
 
   end(op: Operation): void {
@@ -288,9 +289,9 @@ export class FileStore implements QueueStore {
   /** Removes a folder if it is empty. */
   removeFolder(dir: string): void {
     if (dir === '') return
-    const cut = dir.lastIndexOf('/', dir.length - 2) + 1
+    const parent = parentFolderOf(dir)
     try {
-      rmdirSync(fsPath(this.#folders.hold(this.#root + dir.slice(0, cut), false).prefix + dir.slice(cut, -1)))
+      rmdirSync(fsPath(this.#folders.hold(this.#root + parent, false).prefix + dir.slice(parent.length, -1)))
       this.#folders.forget(this.#root + dir)
     } catch (error) {
       if (!isHarmlessRmdirError(error)) throw error

@@ -135,10 +135,7 @@ export class Folders {
     }
     const parent = this.#open(`${path.dirname(resolved)}/`, true)
     try {
-      mkdirSync(parent.prefix + path.basename(resolved))
-    } catch (error) {
-      // Another lane or agent has just created it.
-      if (codeOf(error) !== 'EEXIST') throw error
+      makeIfMissing(parent.prefix + path.basename(resolved))
     } finally {
       if (parent.fd >= 0) closeSync(parent.fd)
     }
@@ -146,12 +143,8 @@ export class Folders {
 
   #remember(folder: string, held: HeldFolder): void {
     this.forget(folder)
-    if (this.#held.size >= this.#heldMax) {
-      for (const oldest of this.#held.keys()) {
-        this.forget(oldest)
-        break
-      }
-    }
+    const [oldest] = this.#held.size >= this.#heldMax ? this.#held.keys() : []
+    if (oldest !== undefined) this.forget(oldest)
     this.#held.set(folder, held)
     this.#lastFolder = folder
     this.#last = held
@@ -194,9 +187,14 @@ function newlyHeld(fd: number, prefix: string, identity: string): HeldFolder {
 function makeWithParents(folder: string): void {
   const parent = path.dirname(folder)
   if (!existsSync(parent)) makeWithParents(parent)
+  makeIfMissing(folder)
+}
+
+function makeIfMissing(folder: string): void {
   try {
     mkdirSync(folder)
   } catch (error) {
+    // Another lane or agent has just created it.
     if (codeOf(error) !== 'EEXIST') throw error
   }
 }

@@ -35,12 +35,7 @@ export class Stores {
   open(uri: string, profile?: string | null): Store {
     const base = asFolder(uri)
     const key = profile != null && isRemote(base) ? `${profile} ${base}` : base
-    let store = this.#stores.get(key)
-    if (store === undefined) {
-      store = this.#create(base, profile)
-      this.#stores.set(key, store)
-    }
-    return store
+    return this.#stores.getOrInsertComputed(key, () => this.#create(base, profile))
   }
 
   /** This store and those opened so far that reach the same objects through other hosts. */

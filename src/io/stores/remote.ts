@@ -29,8 +29,8 @@ const CLIENTS: Readonly<Record<RemoteScheme, () => Promise<{ readonly service: S
   gs: () => import('./google/mod.ts'),
 }
 
-/** For one request of a validation. */
-const PROBE_MS = 10_000
+/** For one request of a validation, or about a lock or a data set. */
+const SMALL_REQUEST_MS = 10_000
 /** Less than the time for which an abort waits for an agent's report. */
 const CANCELLED_PROBE_MS = 3000
 
@@ -268,6 +268,18 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
 }
 
 /**
+ * Opens the clients for a few small requests outside a load. Each may take `timeoutMs`, and is repeated while the storage is busy. The
+ * `persistence` counts the answers.
+ */
+export async function openForFewRequests(
+  settings: RemoteSettings,
+  { timeoutMs = SMALL_REQUEST_MS, signal }: { readonly timeoutMs?: number; readonly signal?: AbortSignal } = {},
+): Promise<Remote & { readonly persistence: Persistence }> {
+  const persistence = new Persistence({ limitMs: SMALL_REQUEST_MS, isLimitFixed: true })
+  return { ...(await openRemote(settings, { persistence, timeoutMs, signal })), persistence }
+}
+
+/**
  * Checks that folders on object storage can be read or written, with each set of credentials, and creates missing buckets if the plan asks
  * for that. It checks one folder after another, until the signal is aborted.
  */
@@ -283,7 +295,7 @@ export class RemoteProbe {
 
   /** `opTimeoutMs` can only give requests more time. */
   constructor(access: StorageAccess, options: StoreOptions, signal: AbortSignal, opTimeoutMs = 0) {
-    this.#timeoutMs = Math.max(PROBE_MS, opTimeoutMs)
+    this.#timeoutMs = Math.max(SMALL_REQUEST_MS, opTimeoutMs)
     this.#access = access
     this.#options = options
     this.#signal = signal
@@ -331,11 +343,9 @@ export class RemoteProbe {
 
   /** Returns the bytes of the object at `path` below the folder. Throws IoError, such as NOT_FOUND. */
   async sizeOf(folder: string, path: string): Promise<number> {
-    const ref = new ObjectRef()
-    ref.name('', path)
     let bytes = 0
     await this.#visit(folder, async (store) => {
-      bytes = await store.findSize(ref)
+      bytes = await store.findSize(ObjectRef.named(path))
     })
     return bytes
   }
@@ -362,8 +372,7 @@ export class RemoteProbe {
     const settings = this.#settings.get(key) ?? (await unlessAborted(this.#signal, reading()))
     this.#settings.set(key, settings)
     for (const one of settings) {
-      const persistence = new Persistence({ limitMs: PROBE_MS, isLimitFixed: true })
-      using remote = closing(await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal }))
+      using remote = closing(await openForFewRequests([one], { timeoutMs: this.#timeoutMs, signal }))
       try {
         await action(remote.open(folder))
       } catch (error) {

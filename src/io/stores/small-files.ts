@@ -12,13 +12,11 @@ import { now } from '../system/clock.ts'
 import { checkAllowed } from '../system/containment.ts'
 import { systemError } from '../system/system-error.ts'
 import { MayBeMissing } from './http/faults.ts'
-import { Persistence } from './http/persistence.ts'
+import type { Persistence } from './http/persistence.ts'
 import type { HttpStore } from './http/store.ts'
-import { openRemote, type StorageAccess, settingsFor } from './remote.ts'
+import { openForFewRequests, type StorageAccess, settingsFor } from './remote.ts'
 import { callIfExists, ObjectRef } from './types.ts'
 
-/** Of one request. */
-const REQUEST_MS = 10_000
 /** Longer files aren't ours. */
 const TEXT_BYTES_MAX = 1024
 /** A search for names gives up after this many others. */
@@ -75,9 +73,8 @@ export async function openSmallFiles(
   // Other runs must be able to read the files: no archive class, and no key that only we have.
   const encryption = options.encryption === 'sse-c' ? undefined : options.encryption
   const settings = await settingsFor([uri], access, { ...options, storageClass: undefined, encryption })
-  const persistence = new Persistence({ limitMs: REQUEST_MS, isLimitFixed: true })
-  const remote = await openRemote(settings, { persistence, timeoutMs: REQUEST_MS })
-  return new InBucket(remote.open(asFolder(uri)), persistence, remote.close)
+  const remote = await openForFewRequests(settings)
+  return new InBucket(remote.open(asFolder(uri)), remote.persistence, remote.close)
 }
 
 /** Mounts of object stores only show a file after it is closed, and can't delete an open one. */
@@ -263,9 +260,7 @@ class InBucket implements SmallFiles {
   }
 
   async lacks(name: string): Promise<boolean> {
-    const ref = new ObjectRef()
-    ref.name('', name)
-    return await this.#store.stat(ref).then(
+    return await this.#store.stat(ObjectRef.named(name)).then(
       () => false,
       (error) => codeOf(error) === 'NOT_FOUND',
     )
@@ -295,11 +290,7 @@ class InBucket implements SmallFiles {
   }
 
   async namesStartingWith(start: string): Promise<string[]> {
-    const names: string[] = []
-    for await (const page of this.#store.walk(start)) {
-      for (const name of page) names.push(name)
-    }
-    return names
+    return (await Array.fromAsync(this.#store.walk(start))).flat()
   }
 
   async existingAmong(names: readonly string[], start: string): Promise<string[]> {

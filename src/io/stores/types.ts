@@ -42,6 +42,13 @@ export class ObjectRef {
   #name = ''
   #located = true
 
+  /** Returns a ref to the object with this path below a store's base. */
+  static named(path: string): ObjectRef {
+    const ref = new ObjectRef()
+    ref.name('', path)
+    return ref
+  }
+
   /** Points to an object of a collection. */
   point(collection: Collection, collectionIndex: number, number: number): void {
     this.collection = collection

@@ -1,4 +1,4 @@
-/** What a stage does to objects, and what came of it. Each kind states its effects in kinds/KIND/effects.ts. Pure. */
+/** What a stage does to objects, and what came of it. Each kind states its effects in the table of kinds/effects.ts. Pure. */
 
 import { z } from 'zod'
 import type { Claim } from '../objects/ownership.ts'

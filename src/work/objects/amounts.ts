@@ -6,7 +6,7 @@ import { placeOf } from '../../shared/uri.ts'
 import { movesData, OPERATIONS, transferOf } from '../operations.ts'
 import { type AgentCause, causeOf, describeAgentCause } from '../results/causes.ts'
 import type { ExecuteWork, ObjectSet, StageWork, TreeSpec, WorkloadOp } from '../types.ts'
-import { collectionsOf } from './collections.ts'
+import { collectionOf, hasObjects } from './collections.ts'
 import { keyOfPaths, pathsOf, patternsOf } from './glob.ts'
 import { matchesAny } from './matching.ts'
 import { remembered } from './selection.ts'
@@ -45,10 +45,7 @@ export function mayMatch(op: WorkloadOp, set: ObjectSet | TreeSpec): boolean {
 const matchesOfSet = oncePer((_: ObjectSet | TreeSpec) => new Map<string, boolean>())
 
 function matchesNow(op: WorkloadOp, set: ObjectSet | TreeSpec): boolean {
-  const [collection] = collectionsOf('count' in set ? [set] : [], 'count' in set ? [] : [set], 'concurrent', {
-    agent: '',
-  })
-  return collection !== undefined && matchesAny(collection, pathsOf(op)) !== false
+  return hasObjects(set) && matchesAny(collectionOf(set), pathsOf(op)) !== false
 }
 
 /** The prepared sets from which an op may choose its objects. */

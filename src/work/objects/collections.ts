@@ -7,7 +7,6 @@ import { asFolder } from '../../shared/uri.ts'
 import { planTagOf } from '../attempts.ts'
 import { hashHex, hashText } from '../random.ts'
 import type {
-  CleanupWork,
   DataSpec,
   ExecuteWork,
   ObjectSet,
@@ -134,8 +133,8 @@ export function shardFolders(shards = 1): string[] {
   return shards > 1 ? Array.from({ length: shards }, (_, shard) => shardFolder(shard, shards)) : []
 }
 
-/** Of the numbers in the names of flat sets. Larger numbers have more. */
 const PREFIX = 'prepared-'
+/** Of the numbers in the names of flat sets. Larger numbers have more. */
 const DIGITS = 8
 
 /** A collection with names like `prepared-00000042.dat`, in one folder or in its shards. */
@@ -348,31 +347,21 @@ export function collectionOf(set: PreparedSet, folder = ''): Collection {
 /** The sets and trees of a stage that have objects, in the order of `collectionsIn`. */
 export function setsIn(work: Pick<PrepareWork, 'objects' | 'trees'> | ExecuteWork): PreparedSet[] {
   const sets = 'prepared' in work ? work.prepared : work.objects
-  return [...sets.filter(({ count }) => count > 0), ...work.trees.filter(({ filesPerDir }) => filesPerDir > 0)]
+  return [...sets, ...work.trees].filter(hasObjects)
 }
 
-/** The sets and trees of a stage as collections. Lanes and engine refer to them by their position in this list. */
-export function collectionsOf(
-  sets: readonly ObjectSet[],
-  trees: readonly TreeSpec[],
-  sharing: SharingMode,
-  context: Pick<StageContext, 'agent'>,
-): Collection[] {
-  const folder = agentFolder(sharing, context.agent)
-  const flat = sets.filter((set) => set.count > 0).map((set) => new FlatSet(set, folder))
-  const deep = trees.filter((tree) => tree.filesPerDir > 0).map((tree) => new Tree(tree, folder))
-  return [...flat, ...deep]
+export function hasObjects(set: PreparedSet): boolean {
+  return ('count' in set ? set.count : set.filesPerDir) > 0
 }
 
 /**
  * Returns a `Collection` for each set and tree of a stage that has objects. In isolated mode they are in this agent's folder, and those of
- * the lost agents in `heirOf` follow.
+ * the lost agents in `heirOf` follow. Lanes and engine refer to them by their position in this list.
  */
 export function collectionsIn(
-  work: PrepareWork | ExecuteWork | CleanupWork,
+  work: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'> | ExecuteWork,
   { agent, heirOf = [] }: Pick<StageContext, 'agent' | 'heirOf'>,
 ): Collection[] {
-  const sets = 'prepared' in work ? work.prepared : work.objects
   const owners = work.sharing === 'isolated' ? [agent, ...heirOf] : [agent]
-  return owners.flatMap((owner) => collectionsOf(sets, work.trees, work.sharing, { agent: owner }))
+  return owners.flatMap((owner) => setsIn(work).map((set) => collectionOf(set, agentFolder(work.sharing, owner))))
 }

@@ -5,7 +5,7 @@
 
 import { asFolder, belowAllEndpoints, placeOf } from '../../shared/uri.ts'
 import type { CleanupWork, StageContext } from '../types.ts'
-import { type Collection, collectionsOf, isRenamed, putNames, shardFolders } from './collections.ts'
+import { type Collection, collectionsIn, isRenamed, putNames, shardFolders } from './collections.ts'
 import { type Pattern, parsePattern } from './glob.ts'
 import { commonStart, numbersByPath } from './sections.ts'
 
@@ -126,7 +126,7 @@ export class Ownership {
     const { agent: self, agents, heirOf = [] } = this.#owners
     const all = this.claims.flatMap(({ objects, trees, sharing }) =>
       (sharing === 'isolated' ? [...agents, ...heirOf] : [self]).flatMap((agent) =>
-        collectionsOf(objects, trees, sharing, { agent }),
+        collectionsIn({ objects, trees, sharing }, { agent }),
       ),
     )
     for (const collection of all) {

@@ -30,7 +30,7 @@ export function rankAmong(sharers: readonly string[] | undefined, context: Membe
   return { agentIndex: those.indexOf(agent), agents: those.length }
 }
 
-type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
+export type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
 
 /**
  * Returns, for each collection, the object numbers that this agent deletes: all in isolated mode, and otherwise its round-robin share among

@@ -3,9 +3,9 @@
  * when it removes them: agents and lanes don't have to wait for each other. Pure.
  */
 
-import type { SharingMode, StageContext } from '../types.ts'
+import type { SharingMode } from '../types.ts'
 import { type Collection, Tree } from './collections.ts'
-import { deletionShares, objectsIn, type Rank, rankAmong, type Share } from './shares.ts'
+import { deletionShares, type Members, objectsIn, type Rank, rankAmong, type Share } from './shares.ts'
 
 /** Enough for all lanes of an agent to finish at about the same time. */
 const SUBTREES_PER_AGENT = 64
@@ -80,8 +80,6 @@ export interface Deletion {
   /** Number of objects in all of them. */
   readonly count: number
 }
-
-type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
 
 /** Returns what this agent deletes in a cleanup: its share of the subtrees of large trees, and of all other objects. */
 export function deletionOf(sharing: SharingMode, collections: readonly Collection[], context: Members): Deletion {

@@ -9,7 +9,13 @@ import { effectsOf } from '../../../work/kinds/effects.ts'
 import { assumesObjects } from '../../../work/kinds/prepare/effects.ts'
 import { type Growth, growthOf, paceOf, removesAny, takesNoSpace } from '../../../work/lanes/growth.ts'
 import { mayMatch, meanBytes } from '../../../work/objects/amounts.ts'
-import { type Collection, collectionOf, collectionsOf, type PreparedSet } from '../../../work/objects/collections.ts'
+import {
+  agentFolder,
+  type Collection,
+  collectionOf,
+  type PreparedSet,
+  setsIn,
+} from '../../../work/objects/collections.ts'
 import { Permutation } from '../../../work/objects/permutation.ts'
 import { allBelow, numberAt, type Selection } from '../../../work/objects/selection.ts'
 import { transferOf } from '../../../work/operations.ts'
@@ -89,13 +95,10 @@ function preparedBytes(set: PreparedSet): number {
 }
 
 function collectionsWithSets(
-  { objects, trees, sharing }: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'>,
-  context: StageContext,
+  work: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'>,
+  { agent }: StageContext,
 ): { set: PreparedSet; collection: Collection }[] {
-  return [
-    ...objects.flatMap((set) => collectionsOf([set], [], sharing, context).map((collection) => ({ set, collection }))),
-    ...trees.flatMap((set) => collectionsOf([], [set], sharing, context).map((collection) => ({ set, collection }))),
-  ]
+  return setsIn(work).map((set) => ({ set, collection: collectionOf(set, agentFolder(work.sharing, agent)) }))
 }
 
 /** Whether a stage must write all blocks of a set's files, because it has no duration to end it. */

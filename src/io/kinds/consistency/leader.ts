@@ -191,8 +191,9 @@ export class Leader {
     return (1000 * lanes * this.#kinds.size) / (this.#options.work.opsPerSecond ?? Number.POSITIVE_INFINITY)
   }
 
+  /** Plays the rounds of one promise in its lanes until no more begin, and then takes a last look at what they have left. */
   async #play(promise: PromiseName, score: Score): Promise<void> {
-    const { agent, accesses, peers, clock } = this.#options
+    const { accesses, peers, clock } = this.#options
     const rule = RULES[promise]()
     if (rule.finish !== undefined) score.needLastLook()
     let number = 0
@@ -211,6 +212,7 @@ export class Leader {
         took: (ms, isVisible) => score.took(ms, isVisible),
       })
     }
+
     const { lanes = 1 } = rule
     /** The rounds that hold a lane, and when they began. */
     const open = new Map<Round, number>()
@@ -239,6 +241,7 @@ export class Leader {
         nextAt = Math.max(began + round.calls * this.#callMs(lanes), restMs === 0 ? 0 : clock.now() + restMs)
       }
     }
+
     const playing = new Set<Promise<unknown>>()
     const defects: unknown[] = []
     const startLane = (at: number): void => {
@@ -248,6 +251,8 @@ export class Leader {
       playing.add(lane)
     }
     for (let lane = 0; lane < lanes; lane++) startLane(0)
+
+    // A round that waits for long leaves its lane to a new one.
     while (defects.length === 0 && (await this.#waitUntil(clock.now() + PING_MS))) {
       for (const [round, began] of [...open].filter(([one]) => this.#mayOvertake(one))) {
         open.delete(round)
@@ -256,17 +261,27 @@ export class Leader {
     }
     await Promise.all(playing)
     if (defects.length > 0) throw defects[0]
-    const [first, ...more] = accesses.map((_, endpoint) => ({ agent, endpoint }))
-    if (first === undefined || score.counts.rounds === 0) return
-
-    const table = { ...newTable(null), deadline: clock.now() + LAST_LOOK_MS }
-    if (rule.finish !== undefined)
-      return score.endLastLook(await rule.finish(new Round(table, number, [first, ...more])))
-
-    if (!this.#scores.has('delete_stays') || table.storage !== 'objects') return
+    if (score.counts.rounds === 0) return
 
     const isDeleted = (name: string): boolean => Number(name) < number && !undeleted.has(Number(name))
-    const verdict = await findStillListed(new Round(table, number, [first, ...more]), isDeleted)
+    await this.#lookLast(rule, score, { table: newTable(null), number, isDeleted })
+  }
+
+  /** Looks through all of this agent's endpoints: for what the rule checks at its end, or else for deleted names that are still listed. */
+  async #lookLast(
+    rule: Rule,
+    score: Score,
+    { table, number, isDeleted }: { table: Table; number: number; isDeleted: (name: string) => boolean },
+  ): Promise<void> {
+    const { agent, accesses, clock } = this.#options
+    const [first, ...more] = accesses.map((_, endpoint) => ({ agent, endpoint }))
+    if (first === undefined) return
+
+    const round = new Round({ ...table, deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
+    if (rule.finish !== undefined) return score.endLastLook(await rule.finish(round))
+    if (!this.#scores.has('delete_stays') || table.storage !== 'objects') return
+
+    const verdict = await findStillListed(round, isDeleted)
     if (verdict !== null) this.#stillListed ??= { verdict, owner: score }
   }
 

@@ -202,8 +202,7 @@ async function readInto(
   name: string,
   call: Call,
 ): Promise<Buffer<ArrayBuffer> | null> {
-  const ref = new ObjectRef()
-  ref.name('', name)
+  const ref = ObjectRef.named(name)
   let data = memory
   let length = 0
   const append: Verify = (_offset, piece) => {

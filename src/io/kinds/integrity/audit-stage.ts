@@ -78,19 +78,21 @@ export class AuditStage {
 
   constructor(options: AuditStageOptions) {
     const { work, context, runs, place, clock, measure, signal } = options
+    const [latest] = runs
     const pastOf = (ledger: Ledger): PastLoad | undefined => runs.find(({ run }) => run === ledger.run)
     const ledgers = options.ledgers.filter((ledger) => pastOf(ledger)?.writers.includes(agentOfWriter(ledger.writer)))
     const unwatched = ledgers.filter((ledger) => pastOf(ledger)?.load === undefined)
     const written = new Map(unwatched.map((ledger) => [ledger, timesIn(ledger, options.journal)]))
     this.#options = options
     this.#ledgers = ledgers
-    const author = { run: runs[0].run, agent: writerName(context.agent, writerNumber(context)) }
+    const author = { run: latest.run, agent: writerName(context.agent, writerNumber(context)) }
     this.#notes = new AuditNotes(options.channel, clock, author)
+
     this.#common = {
       ...{ ...work, place, clock, measure, signal },
-      run: runs[0].run,
-      dead: runs[0].load?.dead ?? [],
-      readers: ledgers.filter(({ run }) => run === runs[0].run),
+      run: latest.run,
+      dead: latest.load?.dead ?? [],
+      readers: ledgers.filter(({ run }) => run === latest.run),
       timesOf: (ledger, lane) => pastOf(ledger)?.load?.timesOf(ledger.writer, lane),
       writtenOf: (ledger, lane) => written.get(ledger)?.[lane],
       diskOf: ({ writer, home }) =>
@@ -104,24 +106,26 @@ export class AuditStage {
         )
       },
     }
+
+    // This agent audits these writers. If it can't reach a writer's storage, the audit only says that.
     const own = ledgers.filter(
       (ledger) =>
         auditorOf(ledger, this.#ofRun(ledger.run), context.agents, pastOf(ledger)?.writers ?? []) === context.agent,
     )
-    const near = own.filter((ledger) => canRead(context.agent, ledger, this.#ofRun(ledger.run)))
-    const far = own.filter((ledger) => !near.includes(ledger))
+    const readable = own.filter((ledger) => canRead(context.agent, ledger, this.#ofRun(ledger.run)))
+    const unreadable = own.filter((ledger) => !readable.includes(ledger))
     const includes: AuditOptions['includes'] = (ledger, { name }) => !pastOf(ledger)?.evidence.has(name)
-    this.#unreadable = far.map(
+    this.#unreadable = unreadable.map(
       (ledger) =>
         new Audit({ ...this.#common, bases: [ledger.base], ledgers: [ledger], includes, excuse: whyUnreadable }),
     )
     this.#audit = new Audit({
       ...this.#common,
-      ledgers: near.filter(({ run }) => run === runs[0].run),
-      earlier: near.filter(({ run }) => run !== runs[0].run),
+      ledgers: readable.filter(({ run }) => run === latest.run),
+      earlier: readable.filter(({ run }) => run !== latest.run),
       includes,
       // A former process may have begun this audit, and found objects wrong that are right by now.
-      audits: options.channel.snapshot(auditTopic).filter(({ run }) => run === runs[0].run),
+      audits: options.channel.snapshot(auditTopic).filter(({ run }) => run === latest.run),
       onFirstWrong: options.onFirstWrong,
       onWrong: (run, name, finding) => this.#notes.add(run, name, finding),
     })

@@ -67,28 +67,15 @@ export const CLEANED = "all objects of a writer are gone, and the plan's cleanup
  * Sums up the audit of one writer: how many of its objects are lost, corrupt, diverged or unchecked, with examples, and which ones a
  * cleanup must leave as evidence. `items`: its objects, with what the reads have found.
  */
-export function resultOf(
-  ledger: Ledger,
-  items: readonly Item[],
-  { readers, audits = [], excuse, timesOf, writtenOf }: Evidence,
-): AuditResult {
+export function resultOf(ledger: Ledger, items: readonly Item[], evidence: Evidence): AuditResult {
+  const { excuse, timesOf, writtenOf } = evidence
   const reason = items.some(({ paths }) => paths.some(({ exists }) => exists)) ? null : excuse(ledger)
-  const duringLoad = loadFindings(ledger, readers)
-  const duringAudit = auditFindings(ledger, audits)
-  const judged = items.flatMap((item): Judged | [] => {
-    const verdict = verdictOf(item)
-    const hasLasted = reason === null && verdict !== 'right' && verdict !== 'unchecked'
-    const finding = hasLasted
-      ? wrongFinding(verdict, item)
-      : (duringLoad(item, reason !== null) ??
-        duringAudit(item) ??
-        (verdict === 'right' ? null : uncheckedFinding(item, reason)))
-    return finding === null ? [] : { item, finding, hasLasted }
-  })
+  const judged = judge(ledger, items, evidence, reason)
   const of = (kind: Kind): Judged[] => judged.filter(({ finding }) => finding.kind === kind)
   const [lost, corrupt, diverged, unchecked] = [of('lost'), of('corrupt'), of('diverged'), of('unchecked')]
   const stalePaths = reason !== null ? [] : items.flatMap(({ paths }) => paths.filter(isStale))
   const known = unaudited(ledger)
+
   // Each kind of finding gets an example before one kind fills the list.
   const kinds = [corrupt, lost, diverged, unchecked]
   const chosen = [...kinds.flatMap((all) => all.slice(0, 1)), ...kinds.flatMap((all) => all.slice(1, EXAMPLES_MAX))]
@@ -100,6 +87,7 @@ export function resultOf(
       .flatMap(staleFindings)
       .take(reason === null ? EXAMPLES_MAX : 0),
   ]
+
   const writes = lostWrites(
     lost.flatMap(({ item, hasLasted }) => (hasLasted ? item : [])),
     (one, lane) => timesOf?.(one, lane) ?? writtenOf?.(one, lane),
@@ -118,6 +106,22 @@ export function resultOf(
     },
   }
   return { audited, evidence: new Map(judged.map(({ item, finding }) => [item.object.name, finding])) }
+}
+
+/** Returns the objects that aren't known to be right, each with its finding. `reason`: why missing ones may not be lost, or null. */
+function judge(ledger: Ledger, items: readonly Item[], evidence: Evidence, reason: string | null): Judged[] {
+  const duringLoad = loadFindings(ledger, evidence.readers)
+  const duringAudit = auditFindings(ledger, evidence.audits ?? [])
+
+  return items.flatMap((item): Judged | [] => {
+    const verdict = verdictOf(item)
+    const hasLasted = reason === null && verdict !== 'right' && verdict !== 'unchecked'
+    if (hasLasted) return { item, finding: wrongFinding(verdict, item), hasLasted }
+
+    const earlier = duringLoad(item, reason !== null) ?? duringAudit(item)
+    const finding = earlier ?? (verdict === 'right' ? null : uncheckedFinding(item, reason))
+    return finding === null ? [] : { item, finding, hasLasted }
+  })
 }
 
 function isStale({ state, oldReads }: Path): boolean {

@@ -223,25 +223,15 @@ class IntegrityStages {
     const load = new Load({ work, run, sequence, agent: writer, agentIndex, isSuccessor, place, clock, measure })
 
     // The load begins when all agents have written their cold objects. Their ledgers say that.
-    const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
-    const latestOf = (agent: string) => [...heard.values()].findLast(({ ledger }) => isOfAgent(ledger, agent))?.ledger
+    const heard = new HeardLedgers()
     // A process that is late for the load waits for nobody.
     const awaited = lateByMs > 0 || hasMissedStart ? [] : context.agents.filter((name) => name !== context.agent)
-    const others = () => awaited.map(latestOf)
+    const others = () => awaited.map((agent) => heard.latestOf(agent))
     using stop = new Scope()
     let isAnnouncing = false
     const isHeldBack = (): boolean => isAnnouncing
     const begun = untilLoad({ meter, load, others, isHeldBack, signal: AbortSignal.any([stop.signal, options.signal]) })
-    const soFar = (): StageResult => {
-      const measured = meter.isReporting ? load.pace.complete(meter.soFar(), meter.waitWarning) : beforeLoad()
-      // Ledgers travel by themselves. An edition only needs one that shows wrong reads.
-      const own = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && one.writer === writer)
-      return {
-        ...measured,
-        ...quotaOf(work, context, load),
-        ledgers: own.filter(({ damaged, stale }) => damaged.length + stale > 0),
-      }
-    }
+    const soFar = (): StageResult => this.#loadSoFar({ ...running, work }, writer, load, meter)
     options.draft?.show(soFar)
 
     // Other agents must know this writer before its first write.
@@ -272,22 +262,22 @@ class IntegrityStages {
     this.#latest = { run, load }
     const hear = (ledger: Ledger): void => {
       load.hear(ledger)
-      if (ledger.run === run && ledger.writer !== writer) heard.set(ledger.writer, { ledger, at: now() })
+      if (ledger.run === run && ledger.writer !== writer) heard.add(ledger)
     }
     for (const ledger of this.#channel.snapshot(ledgerTopic)) hear(ledger)
     this.#channel.thin(ledgerTopic, (ledger) => ledger.sequence < sequence)
     const listening = this.#channel.listen(ledgerTopic, hear)
     const tellLast = this.#keepTelling(load, running)
 
-    const lanes = load.run(held === undefined ? stop.signal : AbortSignal.any([stop.signal, held.lost]), begun).then(
+    const orDeviceLost = (signal: AbortSignal): AbortSignal => (held ? AbortSignal.any([signal, held.lost]) : signal)
+    const lanes = load.run(orDeviceLost(stop.signal), begun).then(
       () => null,
       (error: unknown) => error,
     )
     await begun
     if (!isSuccessor) load.loadAfterMs = Math.max(0, Math.round(meter.startedAt - options.startAt))
     options.draft?.show(() => withCauses(soFar(), warningsSoFar(load, running)), meter.startedAt + AFTER_SAMPLE_MS)
-    const ended = held === undefined ? options.signal : AbortSignal.any([options.signal, held.lost])
-    await sleep(meter.startedAt + work.durationMs - now(), ended).catch(() => {})
+    await sleep(meter.startedAt + work.durationMs - now(), orDeviceLost(options.signal)).catch(() => {})
     stop.end()
     meter.endLoad()
 
@@ -296,9 +286,8 @@ class IntegrityStages {
     listening[Symbol.dispose]()
     const own = load.finish()
     tellLast(own)
-    // The result takes these to all agents, for the audit.
-    const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
-    const measured = { ...load.pace.complete(meter.finish(), meter.waitWarning), ledgers: [own, ...silent] }
+    // The result takes the ledgers of silent writers to all agents, for the audit.
+    const measured = { ...load.pace.complete(meter.finish(), meter.waitWarning), ledgers: [own, ...heard.silent()] }
     const result = withCauses(measured, [...warningsSoFar(load, running), ...warningsAtEnd(load, work, isSuccessor)])
 
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
@@ -307,6 +296,15 @@ class IntegrityStages {
     const hadNothingDue = isSuccessor && own.unknown === 0
     if (own.acknowledged > 0 || hadNothingDue) return result
     return failForNoWrite(result)
+  }
+
+  /** Returns the result of a running load for an edition. */
+  #loadSoFar({ work, context, run }: Running, writer: string, load: Load, meter: CallMeter): StageResult {
+    const measured = meter.isReporting ? load.pace.complete(meter.soFar(), meter.waitWarning) : beforeLoad()
+    // Ledgers travel by themselves. An edition only needs one that shows wrong reads.
+    const own = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && one.writer === writer)
+    const ledgers = own.filter(({ damaged, stale }) => damaged.length + stale > 0)
+    return { ...measured, ...quotaOf(work, context, load), ledgers }
   }
 
   /** Keeps sending the load's ledger to the other agents, and returns the function that sends the last one. New damage urges an edition. */
@@ -366,6 +364,26 @@ class IntegrityStages {
 
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     return this.#removal.remove(signal, context)
+  }
+}
+
+/** The latest ledger of each other writer of a load. */
+class HeardLedgers {
+  readonly #byWriter = new Map<string, { readonly ledger: Ledger; readonly heardAt: number }>()
+
+  add(ledger: Ledger): void {
+    this.#byWriter.set(ledger.writer, { ledger, heardAt: now() })
+  }
+
+  latestOf(agent: string): Ledger | undefined {
+    return [...this.#byWriter.values()].findLast(({ ledger }) => isOfAgent(ledger, agent))?.ledger
+  }
+
+  /** Returns the ledgers of the writers that have fallen silent. */
+  silent(): Ledger[] {
+    return [...this.#byWriter.values()].flatMap(({ ledger, heardAt }) =>
+      isSilent(ledger, now() - heardAt) ? ledger : [],
+    )
   }
 }
 

@@ -39,7 +39,7 @@ export const WARM = { OPS: 0, BYTES: 1, NS: 2, LENGTH: 3 } as const
 
 /** Positions in `control`, which all lanes of a stage share. */
 export const CONTROL = {
-  /** 0: wait. 1: start at `clock[0]`. 2: don't start. */
+  /** Whether the lanes start at `clock[0]`: see `GO`. */
   GO: 0,
   /** If not 0: stop before the next operation. GIVE_UP: don't wait for lanes that hang. FINISH: cancel no operation in flight. */
   STOP: 1,
@@ -68,6 +68,12 @@ export const CONTROL = {
   LENGTH: 16,
 } as const
 
+/** Values of CONTROL.GO. */
+export const GO = { WAIT: 0, START: 1, CANCEL: 2 } as const
+
+/** Values of CONTROL.STOP. */
+export const NOT_STOPPED = 0
+export const STOPPED = 1
 export const GIVE_UP = 2
 export const FINISH = 3
 

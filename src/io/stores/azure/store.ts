@@ -115,8 +115,7 @@ export class AzureStore extends HttpStore {
         formerTag = tag
       }
 
-      if (call?.retries !== undefined) call.retries++
-      this.endpoint.onRepeat(false)
+      this.countRetry(call)
     }
   }
 

@@ -7,8 +7,7 @@ import { CHUNK_BYTES, PAGE_BYTES } from '../../../work/limits.ts'
 import type { Content } from '../../contents/content.ts'
 
 /** `crc32` is what AWS's own clients send. `md5` is for older servers, and takes several times as long. */
-const CHECKSUMS = ['crc32', 'md5', 'none'] as const
-export type Checksum = (typeof CHECKSUMS)[number]
+export type Checksum = 'crc32' | 'md5' | 'none'
 
 /** Name and value. */
 export type Header = readonly [name: string, value: string]

@@ -38,9 +38,7 @@ export interface KeptProbe {
 export async function probeReads(store: HttpStore, sample: string | null): Promise<void> {
   await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance(), store).catch((error) => {
     if (sample === null || codeOf(error) !== 'FORBIDDEN') throw error
-    const ref = new ObjectRef()
-    ref.name('', sample)
-    return store.stat(ref).catch(() => Promise.reject(error))
+    return store.stat(ObjectRef.named(sample)).catch(() => Promise.reject(error))
   })
 }
 

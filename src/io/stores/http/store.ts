@@ -5,8 +5,7 @@ import { crc32 } from 'node:zlib'
 import { IoError } from '../../../shared/io-errors.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../../work/limits.ts'
-import type { Owned } from '../../../work/objects/ownership.ts'
-import { isMark } from '../../../work/objects/ownership.ts'
+import { isMark, type Owned } from '../../../work/objects/ownership.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
 import type { OpOptions, StoreOptions } from '../../../work/types.ts'
 import type { Content } from '../../contents/content.ts'
@@ -23,12 +22,13 @@ import { type ListedPage, type Listing, type ListQuery, pageBelow } from './list
 import { type HttpRequest, type HttpResponse, sizeIn } from './operation.ts'
 import { bodyOf, type PartRules, partSize, payloadHashOf, SENT_BYTES, type Upload } from './parts.ts'
 import { getRanges, ignoredRange, RANGE_NOT_SATISFIABLE, sizeInRange } from './ranges.ts'
-import { SeenSizes } from './seen-sizes.ts'
 
 /** If this many single deletes fail from the start, the rest of their batch isn't tried. */
 const TRIED_MAX = 20
 /** If an object is replaced during this many gets in ranges, one request reads it: a writer can't disturb that. */
 const RANGED_ATTEMPTS = 3
+/** With more objects than this, their sizes are forgotten, so that a long run needs no more memory than a short one. */
+const SEEN_SIZES_MAX = 200_000
 
 export interface StoreParts {
   readonly base: string
@@ -81,7 +81,8 @@ export abstract class HttpStore implements Store {
   readonly #buffers: BodyBuffers
   /** The path of all objects starts with it; encoded. */
   readonly #root: string
-  readonly #sizes = new SeenSizes()
+  /** By path: the size that the last answer to a ranged get has told. It may be out of date, because puts replace objects. */
+  readonly #seenSizes = new Map<string, number>()
   readonly #creating = new Map<OpOptions | undefined, readonly Header[]>()
 
   constructor({ base, endpoint, buffers, options, profile }: StoreParts, layout: Layout) {
@@ -139,6 +140,12 @@ export abstract class HttpStore implements Store {
     return headers
   }
 
+  /** Counts that an operation begins again with new requests. */
+  protected countRetry(call?: Call): void {
+    if (call?.retries !== undefined) call.retries++
+    this.endpoint.onRepeat(false)
+  }
+
   /** Reads the whole object. Throws IoError TRUNCATED if it has fewer bytes than `ref.size`. */
   get(ref: ObjectRef, verify: Verify | null, call?: Call): Promise<number> {
     return this.#read(ref, 0, ref.size, undefined, verify, call)
@@ -161,7 +168,8 @@ export abstract class HttpStore implements Store {
     verify: Verify | null,
     call?: Call,
   ): Promise<number> {
-    const offset = offsetIn(this.#sizes.get(ref))
+    const name = ref.dir + ref.file
+    const offset = offsetIn(this.#seenSizes.get(name) ?? 0)
     const { readHeaders: headers, getQuery: query = '' } = this.layout
     const check = verify && new ChunkCheck(this.#buffers.take(Math.min(length, CHUNK_BYTES)), offset, verify)
 
@@ -169,7 +177,7 @@ export abstract class HttpStore implements Store {
       const answer = await this.endpoint.request({
         kind: 'get',
         method: 'GET',
-        path: this.pathOf(ref.dir + ref.file),
+        path: this.pathOf(name),
         query,
         range: `bytes=${offset}-${offset + length - 1}`,
         headers,
@@ -177,7 +185,8 @@ export abstract class HttpStore implements Store {
         tolerates: (status) => status === RANGE_NOT_SATISFIABLE,
         call,
       })
-      this.#sizes.set(ref, sizeInRange(answer))
+      if (this.#seenSizes.size === SEEN_SIZES_MAX) this.#seenSizes.clear()
+      this.#seenSizes.set(name, sizeInRange(answer))
 
       if (answer.status !== RANGE_NOT_SATISFIABLE && answer.bytes > 0) {
         // A server may answer 200 if the range covers all of the object.
@@ -193,8 +202,7 @@ export abstract class HttpStore implements Store {
     if (offset === 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
 
     // A smaller object has replaced it.
-    if (call?.retries !== undefined) call.retries++
-    this.endpoint.onRepeat(false)
+    this.countRetry(call)
     return await this.getUnsizedRange(ref, () => 0, length, verify, call)
   }
 
@@ -219,8 +227,7 @@ export abstract class HttpStore implements Store {
       }
 
       verifier?.restart()
-      if (call?.retries !== undefined) call.retries++
-      endpoint.onRepeat(false)
+      this.countRetry(call)
     }
     return await this.get(ref, verify, call)
   }
