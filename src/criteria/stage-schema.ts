@@ -404,12 +404,21 @@ export const firstFields = {
     ),
   steady: z
     .object({ rounds: number, window: number, isSteady: z.boolean() })
-    .nullish()
-    .describe('only in older folders; read `answers[].points[].steady`'),
+    .nullable()
+    .default(null)
+    .describe(
+      'in the last round of `until_steady`, how many rounds ran, how many of the latest were examined (`window`), and whether the rate was steady',
+    ),
   repeated: z
-    .object({ runs: number, ops: z.array(z.object({ op: z.string().max(20), opsPerSecond: spread, p99Us: spread })) })
-    .nullish()
-    .describe('only in older folders; read `answers[].points[].metrics`'),
+    .object({
+      runs: number,
+      ops: z.array(z.object({ op: z.string().max(20), opsPerSecond: spread, p99Us: spread })),
+    })
+    .nullable()
+    .default(null)
+    .describe(
+      "median and range of the rate and p99 over all repeats, or over the final rounds (`window`) of `until_steady`. Only a stage's last iteration has this field",
+    ),
   expectations: z
     .array(expectationResultSchema)
     .optional()

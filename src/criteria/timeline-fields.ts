@@ -90,7 +90,7 @@ export const timelineFields = {
       ops: z.array(z.object({ op: text, count: number, errors: number, unanswered: number, maxUs: number })),
     })
     .optional()
-    .describe('only in older folders; read `unseen`'),
+    .describe("describes the gap in the measurements if an agent's process was lost during the load"),
 }
 
 export type Disturbance = z.infer<typeof disturbanceSchema>

@@ -41,8 +41,13 @@ it('ends the rounds on all peers alike, and tells that an expectation is not met
       ['after', undefined],
     ])
   }
-  const { answers } = await readSummary(await cluster.results())
-  expect(answers[0]?.points).toMatchObject([{ steady: { rounds: 3, window: 3, isSteady: true }, counted: [1, 2, 3] }])
+  const { stages, answers } = await readSummary(await cluster.results())
+  const [first, second, last] = stages
+  expect([first, second]).toMatchObject(Array(2).fill({ steady: null, repeated: null }))
+  expect(last).toMatchObject({
+    steady: { rounds: 3, window: 3, isSteady: true },
+    repeated: { runs: 3, ops: [{ op: 'put' }] },
+  })
   expect(answers[0]).toMatchObject({
     expectations: [
       { text: 'ops/s above 1,000,000,000', isMet: false },

@@ -2,7 +2,6 @@
 
 import { type Cause, causeOf, isMeasurement } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import type { Measurement } from '../figures/measurement.ts'
 import type { Checked } from './iteration.ts'
 
 /**
@@ -10,7 +9,7 @@ import type { Checked } from './iteration.ts'
  * became steady, and the commands succeeded. The first three are left out if a fault that the user asked for disturbed an iteration. It
  * doesn't look for pauses, missed rates or failed commands: their own causes break these checks.
  */
-export function conditionsMet(iterations: readonly Checked[], points: readonly Measurement[]): Cause[] {
+export function conditionsMet(iterations: readonly Checked[]): Cause[] {
   const all = iterations.map(({ result }) => result)
   // The errors, pauses and rate of a disturbed stage are its results, so these checks don't apply.
   const calm = iterations.some(({ isDisturbed }) => isDisturbed) ? [] : all
@@ -19,9 +18,7 @@ export function conditionsMet(iterations: readonly Checked[], points: readonly M
   const measured = calm.filter(isMeasurement)
   const watched = measured.filter(({ watchesPauses }) => watchesPauses)
   const paced = measured.flatMap(({ agents }) => agents).filter(({ latencyFrom }) => latencyFrom === 'intended_start')
-  const rounds = points.flatMap(({ steady, results }) =>
-    steady?.isSteady && results.some((one) => all.includes(one)) ? steady.rounds : [],
-  )
+  const rounds = all.flatMap(({ steady }) => (steady?.isSteady ? steady.rounds : []))
   const commands = [...new Set(all.flatMap(({ actions }) => actions.map(({ name }) => JSON.stringify(name))))]
   const seconds = Number(sum(watched, (one) => one.seconds).toFixed(1))
   const isWhole = watched.every(({ longestOutageMs }) => longestOutageMs !== undefined)

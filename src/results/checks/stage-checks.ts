@@ -17,7 +17,6 @@ import {
   withAdviceFor,
 } from '../../criteria/mod.ts'
 import type { Input } from '../../work/results/cause-row.ts'
-import type { Measurement } from '../figures/measurement.ts'
 import { overlapIn } from '../figures/overlap.ts'
 import { clientHadRoom } from './client-had-room.ts'
 import { completenessCauses, notRun } from './complete.ts'
@@ -37,7 +36,6 @@ export interface StageEvidence {
   readonly stage: StageOutline
   readonly input: Input
   readonly iterations: readonly Checked[]
-  readonly points: readonly Measurement[]
   /** Names of the iterations that the plan has, and the results don't. */
   readonly lacking: readonly string[]
   /** The causes about the stage as a whole, such as those of its expectations and of the limit of its curve. */
@@ -48,17 +46,14 @@ export interface StageEvidence {
  * Collects the causes of one stage from its limits, its kind and its iterations, and returns the checks that they hold, break or leave
  * unchecked.
  */
-export function checksOfStage({ stage, input, iterations, points, lacking, expected }: StageEvidence): Check[] {
+export function checksOfStage({ stage, input, iterations, lacking, expected }: StageEvidence): Check[] {
   const results = iterations.map(({ result }) => result)
   const facts = { type: stage.type, isCutShort: lacking.length > 0 }
 
   const causes = [
     ...FINDINGS.flatMap((kind) => kind.causesOfStage?.(results, facts) ?? []),
     ...iterations.flatMap(causesOfIteration),
-    ...conditionsMet(
-      iterations.filter(({ overload }) => overload === undefined),
-      points,
-    ),
+    ...conditionsMet(iterations.filter(({ overload }) => overload === undefined)),
     ...lacking.slice(0, 1).map(notRun),
   ]
   const all = [...expected, ...causes, ...unseenCauses(causes, iterations, lacking)]

@@ -171,6 +171,8 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       ...summarizeTimes(one),
     })),
     failures,
+    steady: null,
+    repeated: null,
     ...verifiedBy(processes),
     ...faultOfCredentials(processes),
     ...watchedBy(processes),

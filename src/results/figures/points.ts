@@ -20,7 +20,8 @@ export interface Iteration extends IterationOutline {
 
 /**
  * Joins the iterations of a stage that have the same settings into points, with the median of their runs or of their steady window. It
- * leaves out set-ups and skipped iterations.
+ * leaves out set-ups and skipped iterations. For repeated runs and steady rules, it sets `repeated` or `steady` in the result of the
+ * point's last iteration that ran to its end.
  */
 export function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Measurement[] {
   const groups = Map.groupBy(
@@ -71,6 +72,12 @@ function pointOf(stage: StageOutline, planned: Iteration, group: readonly Iterat
   const results = whole.length === 0 ? ran : latest
   const metrics = joinReadings(results)
   const steady = rule === null ? null : steadinessOf(whole.map(rateOf), rule)
+
+  const last = whole.at(-1)
+  if (last !== undefined && repeat !== null) last.repeated = { runs: results.length, ops: spreadsOf(results) }
+  if (last !== undefined && steady !== null) {
+    last.steady = { rounds: whole.length, window: steady.window, isSteady: steady.isSteady }
+  }
 
   const ioRate = ran.find((one) => one.ioRate !== undefined)?.ioRate
   return {
@@ -123,9 +130,7 @@ export function joinReadings(
   return [...groups.values()].flatMap((readings) => {
     const [first] = readings
     if (first === undefined || results.length === 1) return readings
-    const values = readings.map(({ value }) => value)
-    const lowest = Math.min(...values)
-    const highest = Math.max(...values)
+    const { median, lowest, highest } = spreadOf(readings.map(({ value }) => value))
     const metric = metricOf(first.name)
     const unknown = results.length - readings.length
     const isOfOps = metric?.ofOp !== undefined
@@ -139,7 +144,7 @@ export function joinReadings(
       {
         ...worst,
         ...(worst.atLeast !== undefined && { atLeast }),
-        value: takesWorst ? worst.value : medianOf(values),
+        value: takesWorst ? worst.value : median,
         ...(takesWorst && lowest < highest ? { worstIn } : {}),
         lowest,
         highest,
@@ -147,4 +152,20 @@ export function joinReadings(
       },
     ]
   })
+}
+
+function spreadOf(values: readonly number[]) {
+  return { median: medianOf(values), lowest: Math.min(...values), highest: Math.max(...values) }
+}
+
+function spreadsOf(results: readonly StageSummary[]): NonNullable<StageSummary['repeated']>['ops'] {
+  const byOp = Map.groupBy(
+    results.flatMap(({ ops }) => ops),
+    ({ op }) => op,
+  )
+  return [...byOp].map(([op, figures]) => ({
+    op,
+    opsPerSecond: spreadOf(figures.map(({ opsPerSecond }) => opsPerSecond)),
+    p99Us: spreadOf(figures.map(({ p99Us }) => p99Us)),
+  }))
 }

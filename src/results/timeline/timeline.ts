@@ -5,10 +5,12 @@ import {
   type Disturbance,
   FINDINGS,
   type IterationOutline,
+  lacksWork,
   type Outline,
   type RunSummary,
   readingsOf,
   type StageSummary,
+  type Unseen,
 } from '../../criteria/mod.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { withActions } from '../figures/command-results.ts'
@@ -91,13 +93,24 @@ export function withTimeline(
     ...(recoveries && { recoveries }),
     ...(disturbances.length > 0 && { disturbances }),
     ...(windows.length > 0 && { windows }),
-    ...(stage.unseen && { unseen: [...stage.unseen, ...lost.flatMap(([, open]) => open)] }),
+    ...(lost.length > 0 &&
+      afterLosses(
+        stage,
+        lost.flatMap(([, open]) => open),
+      )),
   }
 
   const outlasting = commands.filter(({ endMs }) => endMs > loadEndMs).map(({ name }) => name)
   const reported = withFaultsOfRates(timed, figuredAgents(record), loadEndMs)
   const causes = [...interruptionCauses(timed, agents, loadEndMs), ...reported, ...faultCauses(timed, outlasting)]
   return { ...timed, causes, metrics: metricsOf(timed) }
+}
+
+/** `open`: the disturbances in which processes were lost. */
+function afterLosses(stage: StageSummary, open: readonly Unseen[]): Pick<StageSummary, 'unseen' | 'replaced'> {
+  const longestMs = Math.max(0, ...open.map(({ atMostMs = Number.POSITIVE_INFINITY }) => atMostMs))
+  const mayHideMs = Number.isFinite(longestMs) && !stage.unseen?.some(lacksWork) ? longestMs : null
+  return stage.unseen === undefined ? {} : { unseen: [...stage.unseen, ...open], replaced: { mayHideMs, ops: [] } }
 }
 
 /** A command whose outcome is unknown has its planned time. */

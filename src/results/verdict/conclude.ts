@@ -179,7 +179,6 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     stage,
     input,
     iterations: excused,
-    points,
     lacking,
     expected: [...expected, ...limited, ...standing, ...nothingMeasured(excused)],
   })

@@ -196,10 +196,13 @@ describe('the results of all rounds', () => {
     await rm(out, { recursive: true, force: true })
   })
 
-  it('are about the rounds that were compared', () => {
-    const [point] = summary.answers[0]?.points ?? []
-    expect(point).toMatchObject({ steady: { rounds: 4, window: 3, isSteady: true }, counted: [2, 3, 4] })
-    expect(point?.metrics[0]).toMatchObject({ name: 'ops', op: 'get', value: 200, lowest: 196, highest: 204 })
+  it('are part of the last one, and are about the rounds that were compared', () => {
+    const [first, , , last] = summary.stages
+    expect(first).toMatchObject({ steady: null, repeated: null })
+    const [get] = last?.repeated?.ops ?? []
+    expect(last?.steady).toEqual({ rounds: 4, window: 3, isSteady: true })
+    expect(last?.repeated?.runs).toBe(3)
+    expect(get).toMatchObject({ op: 'get', opsPerSecond: { median: 200, lowest: 196, highest: 204 } })
     // The slow round doesn't change the median.
     expect(summary.answers[0]?.expectations).toEqual([
       { text: 'ops/s above 195', value: '200', isMet: true },

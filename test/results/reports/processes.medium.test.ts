@@ -190,7 +190,9 @@ describe('a rolling restart', () => {
     const own = { seconds: 90, partial: false, ops: [{ count: 900, opsPerSecond: 10 }] }
     expect(folder.summary).toMatchObject({
       verdict: 'passed',
-      stages: [{ seconds: 100, ops: [{ count: 2700, opsPerSecond: 27 }], agents: [own, own, own] }],
+      stages: [
+        { seconds: 100, ops: [{ count: 2700, opsPerSecond: 27 }], agents: [own, own, own], replaced: { ops: [] } },
+      ],
     })
     expect(sum(folder.perf, ({ ops }) => ops)).toBe(2700)
 
