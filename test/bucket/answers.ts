@@ -81,7 +81,7 @@ export function batchAnswer(service: Service, deleted: readonly Deleted[]): Answ
 }
 
 /** A line of a listing: an object, a version, or a folder that stands for the keys below it. */
-export type Row = Version & { readonly isFolder?: true }
+export type Row = Version & { readonly isFolder?: true; readonly etag?: string }
 
 /** `last`: the last row if another page follows. */
 export function pageAnswer({ service, op }: BucketRequest, rows: readonly Row[], last: Row | undefined): Answer {
@@ -105,10 +105,16 @@ function azureBlob({ key, id, size, isLatest }: Row): string {
   return tag('Blob', tag('Name', key), version, tag('Last-Modified', 1), tag('Content-Length', size ?? 0))
 }
 
-function s3Row({ key, id, size, isLatest, isFolder }: Row, withVersions: boolean): string {
+function s3Row({ key, id, size, isLatest, isFolder, etag }: Row, withVersions: boolean): string {
   if (isFolder) return tag('CommonPrefixes', tag('Prefix', key))
 
   const version = withVersions ? tag('VersionId', id ?? 'null') + tag('IsLatest', isLatest) : ''
   if (size === null) return tag('DeleteMarker', tag('Key', key), version)
-  return tag(withVersions ? 'Version' : 'Contents', tag('Key', key), version, tag('Size', size))
+  return tag(
+    withVersions ? 'Version' : 'Contents',
+    tag('Key', key),
+    version,
+    tag('Size', size),
+    etag ? tag('ETag', etag) : '',
+  )
 }

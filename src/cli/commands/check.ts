@@ -24,7 +24,7 @@ export async function checkTarget(given: Options<'check'>): Promise<number> {
   if (!allowsOneMount && runsHere(given)) await refuseOneMount(parents)
 
   const uris = parents.map((parent) => `${isObjects ? '' : 'file://'}${ownFolderIn(parent, command.runId)}/`)
-  const announcement = `The check takes ${timeOfCheck(given.duration)}. Agents race for small ${isObjects ? 'objects' : 'files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
+  const announcement = `The check takes ${timeOfCheck(given.duration)}. Agents race for ${isObjects ? 'small objects, and a few of 10 MiB,' : 'small files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
   const text = planOfCheck(uris, given.duration, given.promises, allowsOneMount)
   return await launchInOwnFolder(withLocalAgents(command, SEVERAL_AGENTS), { text, announcement }, parents)
 }

@@ -5,7 +5,12 @@
  * fault of each run.
  */
 
-import { countedRounds, countedRoundsAfter, ROUNDS_NEEDED } from '../../../work/kinds/consistency/enough-rounds.ts'
+import {
+  countedRounds,
+  countedRoundsAfter,
+  neededIn,
+  ROUNDS_NEEDED,
+} from '../../../work/kinds/consistency/enough-rounds.ts'
 import type { Cause, StageFacts, StageWith } from '../../findings.ts'
 import { causeOf } from './causes.ts'
 import type { Consistency, Example, Own, Tested } from './fields.ts'
@@ -70,7 +75,7 @@ function wasTried(promise: Tested, endpoints: number): boolean {
  * results that they were released with.
  */
 function shortfallOf({ kinds = [] }: Tested, endpoints: number, afterMs?: number): Shortfall | undefined {
-  return kinds
+  return neededIn(kinds)
     .map((count) => ({
       kind: count.kind,
       counted: afterMs === undefined ? countedRounds(count, endpoints) : countedRoundsAfter(count, endpoints, afterMs),
@@ -192,13 +197,15 @@ function codeIfUnchecked(promise: Tested, { isAborted, areNamed, hasAnswer }: Ci
 
 /** A refusal doesn't outweigh contested rounds: a server that restarts may refuse locks for a while. */
 function isNotOffered({ refusal, kinds = [] }: Tested): boolean {
-  return refusal !== '' && kinds.some(({ contested }) => contested === 0)
+  return refusal !== '' && neededIn(kinds).some(({ contested }) => contested === 0)
 }
 
 function countsOf(
-  { name, contested, across, undecided, refusal, error, visible, reach }: Tested,
+  { name, contested, across, undecided, refusal, error, visible, reach, kinds = [] }: Tested,
   isOnFiles: boolean,
 ): Counts {
   const way = isOnFiles ? 'mount' : 'endpoint'
-  return { name, contested, across, undecided, refusal, error, way, reach, longestMs: visible?.longestMs }
+  const [inParts, large] = ['in_parts', 'large'].map((extra) => kinds.find(({ kind }) => kind === extra)?.contested)
+  const counts = { contested, across, undecided, inParts, large }
+  return { name, ...counts, refusal, error, way, reach, longestMs: visible?.longestMs }
 }

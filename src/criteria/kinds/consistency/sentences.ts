@@ -28,6 +28,8 @@ const KIND_WORDS: Readonly<Record<RoundKind, string>> = {
   early_look: ' in which the reader had looked too early',
   longer: ' that write longer contents',
   same_size: ' that replace contents of the same size',
+  in_parts: ' with uploads in parts',
+  large: ' above 8 MiB',
 }
 
 /** A promise has fewer rounds than it needs. */
@@ -46,6 +48,9 @@ export interface Counts
   /** What its agents may have different ones of. */
   readonly way: 'mount' | 'endpoint'
   readonly longestMs: number | undefined
+  /** The contested rounds of the extra kinds, if the promise has those. */
+  readonly inParts: number | undefined
+  readonly large: number | undefined
 }
 
 /** The values of a broken promise, with the last call of its first example. */
@@ -113,6 +118,8 @@ export function describeHeld({
   way,
   longestMs,
   reach: oneIn,
+  inParts = 0,
+  large,
 }: Counts): string {
   const between = `, ${across === contested ? 'all' : formatCount(across)} between ${way}s`
   const within = way === 'mount' ? ' on one mount' : ''
@@ -120,7 +127,11 @@ export function describeHeld({
   const seen = longestMs === undefined ? '' : ', seen at once'
   const why = refusal === '' ? '' : `: ${refusal}`
   const open = undecided === 0 ? '' : ` (${formatCount(undecided)} more decided nothing${why})`
-  return `${name} held in ${plural(contested, 'contested round')}${where}${seen}${open}${describeSensitivity(oneIn)}`
+  const extras =
+    large === undefined
+      ? ''
+      : `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${formatCount(large)} objects above 8 MiB`
+  return `${name} held in ${plural(contested, 'contested round')}${where}${seen}${open}${describeSensitivity(oneIn)}${extras}`
 }
 
 function describeSensitivity(oneIn: number | undefined): string {

@@ -63,13 +63,15 @@ export class Caller {
       return got.isThrottled && ask.isCrowded ? { ...got, isConflict: true } : got
     }
     // Closing a handle may not reach the storage, and would hide a pause.
-    outcome ??= await (ask.op === 'unlock' ? call() : measure(op, `${folder}/${tag}${ask.name}`, access, call))
+    const isMeasured = ask.op !== 'unlock' && ask.isExtra !== true
+    outcome ??= await (isMeasured ? measure(op, `${folder}/${tag}${ask.name}`, access, call) : call())
     const answered = clock.now()
     this.hasWritten ||= outcome.is === 'done' && ask.contents !== undefined
     return {
       ...(outcome.is === 'done' && op === 'read' ? (outcome.value as Found) : {}),
       ...('reason' in outcome ? { reason: outcome.reason.slice(0, TEXT_CHARS_MAX) } : {}),
       ...(outcome.requestId ? { requestId: outcome.requestId.slice(0, 200) } : {}),
+      ...(outcome.facts && { facts: outcome.facts }),
       ...(outcome.isConflict && { isConflict: true }),
       ...(outcome.isThrottled && { isThrottled: true }),
       ...{ id: ask.id, is: outcome.is, endpoint: access.endpoint, endpointCount: accesses.length },
@@ -103,6 +105,9 @@ export class Caller {
       return (
         (await access.upload?.(name, ask.version ?? null, contents, at)) ?? { is: 'refused', reason: 'it has no parts' }
       )
+    if (ask.label !== undefined && access.putVersion !== undefined)
+      return await access.putVersion(name, contents, ask.label, ask.inParts === true)
+
     switch (op) {
       case 'write':
         return await access.write(name, contents)
@@ -153,7 +158,7 @@ function foundIn(got: Outcome<{ readonly contents: string; readonly version: str
 }
 
 async function list(access: Access, folder: string, tag: string, wanted: string): Promise<Outcome<Found>> {
-  const got = await access.list(folder)
+  const got = await access.list(folder, tag + wanted)
   if (got.is !== 'done') return got
   const all = got.value.flatMap((name) => (name.startsWith(tag) ? name.slice(tag.length) : []))
   const names = all.filter((name) => (wanted === '' ? /^\d{1,16}$/.test(name) : name === wanted))

@@ -1,7 +1,7 @@
 /** Leads this agent's rounds: one after another for each promise, and all promises side by side. */
 
 import type { ConsistencyWork, PromiseName, Report, RoundKind } from '../../../work/kinds/consistency/data.ts'
-import { roundKindsOf, roundsWanted } from '../../../work/kinds/consistency/enough-rounds.ts'
+import { EXTRA_KINDS, extraKindsOf, roundKindsOf, roundsWanted } from '../../../work/kinds/consistency/enough-rounds.ts'
 import { folderOf } from '../../../work/kinds/consistency/folder.ts'
 import { hashText, Random } from '../../../work/random.ts'
 import type { RunOptions } from '../../../work/types.ts'
@@ -45,6 +45,10 @@ const PARTICIPANTS_MAX = 4
 const PARTNERS_MS = 1000
 /** The pause after a round without a verdict doubles up to this, so that a dead storage isn't flooded. */
 const REST_MS_MAX = 250
+/** The share of a promise's calls that its extra rounds get. */
+const EXTRA_SHARE = 0.25
+/** A leader's large round number n begins n² times this after the start: 13 in 25 s, and 155 in an hour. Each moves up to 100 MiB. */
+const LARGE_ROUND_MS = 150
 /** The time for the last look of a promise, after its last round. A listing and then a read may each take 5 s. */
 const LAST_LOOK_MS = 11_000
 /** The usual time between two reports to the other agents. */
@@ -107,7 +111,10 @@ export class Leader {
     this.#scores = new Map(
       [...this.#kinds].map(([promise, kinds]) => [
         promise,
-        new Score(promise, kinds, `${folder}${promise}/${tag}`, { mayHaveFaults, offsetMs }),
+        new Score(promise, [...kinds, ...extraKindsOf(promise, isOnFiles)], `${folder}${promise}/${tag}`, {
+          mayHaveFaults,
+          offsetMs,
+        }),
       ]),
     )
     this.#random = new Random(hashText(`${run} ${peers.own.name}`))
@@ -203,60 +210,72 @@ export class Leader {
     const newTable = (kind: RoundKind | null): Table => {
       const beganMs = clock.now() - this.#startedAt
       const hasRival = !rule.isRace || accesses.length > 1 || peers.others().length > 0
-      return this.#table(promise, {
+      const isExtra = kind !== null && EXTRA_KINDS.includes(kind)
+      const table = this.#table(promise, {
         judge: (verdict) => {
+          if (isExtra && verdict.is === 'undecided') return
           score.add(verdict, { kind, hasRival, beganMs })
           restMs = verdict.is === 'undecided' ? Math.min(REST_MS_MAX, 2 * restMs + 1) : 0
           if (verdict.is === 'broken') this.#tell()
         },
         took: (ms, isVisible) => score.took(ms, isVisible),
       })
+      return isExtra ? { ...table, isExtra } : table
+    }
+
+    /** The rounds whose names may exist. */
+    const undeleted = new Set<number>()
+    const newRound = (kind: RoundKind): Round => new Round(newTable(kind), number++, this.#participants())
+    const playRound = async (round: Round, kind: RoundKind): Promise<void> => {
+      if (rule.finish === undefined) undeleted.add(round.number)
+      await rule.play(round, kind)
+      const { remover } = round
+      if (remover === null || score.evidence.has(String(round.number))) return
+
+      const removal = await round.call(round.participants[0], { op: remover })
+      if (isDone(removal) && round.unanswered === 0) undeleted.delete(round.number)
     }
 
     const { lanes = 1 } = rule
+    const hasExtras = extraKindsOf(promise, accesses[0]?.storage !== 'objects').length > 0
+    const callMs = (): number => this.#callMs(hasExtras ? lanes / (1 - EXTRA_SHARE) : lanes)
     /** The rounds that hold a lane, and when they began. */
     const open = new Map<Round, number>()
-    /** The rounds whose names may exist. */
-    const undeleted = new Set<number>()
-    let lastCalls = 0
+    let [turn, lastCalls] = [0, 0]
     const keepPlaying = async (firstAt: number): Promise<void> => {
       for (let nextAt = firstAt; await this.#waitUntil(nextAt);) {
         const began = clock.now()
-        const kind = this.#kindOf(promise, number)
+        const kind = this.#kindOf(promise, turn)
         // With enough rounds, a promise leaves the extra time to the others.
         nextAt = began + PING_MS
         if (kind === undefined) continue
 
-        const round = new Round(newTable(kind), number++, this.#participants())
+        turn++
+        const round = newRound(kind)
         open.set(round, began)
-        if (rule.finish === undefined) undeleted.add(round.number)
-        await rule.play(round, kind)
-        const { remover } = round
-        if (remover !== null && !score.evidence.has(String(round.number))) {
-          const removal = await round.call(round.participants[0], { op: remover })
-          if (isDone(removal) && round.unanswered === 0) undeleted.delete(round.number)
-        }
+        await playRound(round, kind)
         lastCalls = round.calls
         if (!open.delete(round)) return
-        nextAt = Math.max(began + round.calls * this.#callMs(lanes), restMs === 0 ? 0 : clock.now() + restMs)
+        nextAt = Math.max(began + round.calls * callMs(), restMs === 0 ? 0 : clock.now() + restMs)
       }
     }
 
     const playing = new Set<Promise<unknown>>()
     const defects: unknown[] = []
-    const startLane = (at: number): void => {
-      const lane: Promise<unknown> = keepPlaying(at)
+    const startLane = (rounds: Promise<void>): void => {
+      const lane: Promise<unknown> = rounds
         .catch((error: unknown) => defects.push(error))
         .finally(() => playing.delete(lane))
       playing.add(lane)
     }
-    for (let lane = 0; lane < lanes; lane++) startLane(0)
+    for (let lane = 0; lane < lanes; lane++) startLane(keepPlaying(0))
+    if (hasExtras) startLane(this.#playExtras(newRound, playRound))
 
     // A round that waits for long leaves its lane to a new one.
     while (defects.length === 0 && (await this.#waitUntil(clock.now() + PING_MS))) {
       for (const [round, began] of [...open].filter(([one]) => this.#mayOvertake(one))) {
         open.delete(round)
-        startLane(began + Math.max(round.calls, lastCalls) * this.#callMs(lanes))
+        startLane(keepPlaying(began + Math.max(round.calls, lastCalls) * callMs()))
       }
     }
     await Promise.all(playing)
@@ -265,6 +284,25 @@ export class Leader {
 
     const isDeleted = (name: string): boolean => Number(name) < number && !undeleted.has(Number(name))
     await this.#lookLast(rule, score, { table: newTable(null), number, isDeleted })
+  }
+
+  /** Plays extra rounds during the duration. They take at most a third of the time, so that the needed ones keep their pace. */
+  async #playExtras(
+    newRound: (kind: RoundKind) => Round,
+    play: (round: Round, kind: RoundKind) => Promise<void>,
+  ): Promise<void> {
+    const { clock } = this.#options
+    let [large, kind]: [number, RoundKind] = [0, 'large']
+    for (let nextAt = 0; nextAt < this.#dueAt && (await this.#waitUntil(nextAt));) {
+      const began = clock.now()
+      const isLargeDue = began >= this.#startedAt + LARGE_ROUND_MS * large ** 2
+      kind = isLargeDue && kind !== 'large' ? 'large' : 'in_parts'
+      if (kind === 'large') large++
+
+      const round = newRound(kind)
+      await play(round, kind)
+      nextAt = began + Math.max(3 * (clock.now() - began), round.calls * this.#callMs(1 / EXTRA_SHARE), PING_MS / 5)
+    }
   }
 
   /** Looks through all of this agent's endpoints: for what the rule checks at its end, or else for deleted names that are still listed. */

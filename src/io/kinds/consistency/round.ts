@@ -33,14 +33,16 @@ export const AGAIN_MS = 500
 export const NAME_REST_MS = 1050
 const WRITES: readonly Ask['op'][] = ['create', 'write', 'replace', 'swap', 'delete']
 
-export type Request = Pick<Ask, 'op' | 'contents' | 'version' | 'lock' | 'at'> & { readonly name?: string }
+export type Request = Pick<Ask, 'op' | 'contents' | 'version' | 'label' | 'inParts' | 'lock' | 'at'> & {
+  readonly name?: string
+}
 
 export interface Rule {
   /** It is about calls that meet, so it needs a second agent or endpoint. */
   readonly isRace: boolean
   /** Rounds that a leader plays at a time. Default: 1. */
   readonly lanes?: number
-  /** Gives the round one verdict. The round's name is deleted afterwards, unless `round.remover` is changed. */
+  /** Gives the round one verdict, or none if it can't be played. The round's name is deleted afterwards, unless `round.remover` is changed. */
   play(round: Round, kind: RoundKind): Promise<void>
   /**
    * The last look, which held rounds need in order to count. It has one participant for each endpoint of this agent, and may add broken verdicts.
@@ -54,6 +56,8 @@ export interface Table {
   readonly clock: Clock
   readonly storage: 'files' | 'objects'
   readonly folder: Ask['folder']
+  /** The round is of an extra kind. */
+  readonly isExtra?: true
   /** The end of the duration. For a round in the extra time, its own start. */
   readonly endsAt: number
   /** Calls that have no answer by then are `unknown`. */
@@ -128,8 +132,9 @@ export class Round {
   }
 
   async #ask(participant: Participant, request: Request & Pick<Ask, 'isCrowded'>): Promise<Reply> {
-    const { peers, folder, deadline, clock, names } = this.table
-    const ask = { name: String(this.number), ...request, endpointIndex: participant.endpoint, folder }
+    const { peers, folder, deadline, clock, names, isExtra } = this.table
+    const place = { endpointIndex: participant.endpoint, folder }
+    const ask = { name: String(this.number), ...request, ...place, ...(isExtra && { isExtra }) }
     this.calls++
     this.unanswered++
     const answer = await peers.ask(participant.agent, ask, deadline)
@@ -197,7 +202,12 @@ export class Round {
    * or null after it has given the round its verdict.
    */
   async setUp(contents: string): Promise<Reply[] | null> {
-    const write = await this.call(this.participants[0], { op: 'write', contents })
+    return await this.awaitReads(await this.call(this.participants[0], { op: 'write', contents }))
+  }
+
+  /** The second half of `setUp`. */
+  async awaitReads(write: Reply): Promise<Reply[] | null> {
+    const contents = write.sent
     // A file may get its size before its data, and read as zeros until then.
     const isCorrupt = (read: Reply): boolean =>
       isDone(read) && [...(read.contents ?? '')].some((letter, at) => letter !== contents[at] && letter !== '\0')

@@ -14,7 +14,7 @@ import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type StoreParts, type Version } from '../http/store.ts'
-import { decodeEntities, decodeUrl, pagesOf, tagSet, textOf, valuesOf } from '../http/xml.ts'
+import { decodeEntities, decodeUrl, pagesOf, parseListEtags, tagSet, textOf, valuesOf } from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
 import { parsePlace } from './settings.ts'
 
@@ -91,6 +91,8 @@ export class AzureStore extends HttpStore {
     })
     this.#containerPath = root.slice(0, -1)
   }
+
+  override readonly labelHeader = 'x-ms-meta-paceline'
 
   protected headersToCreate(options: OpOptions): Header[] {
     return [['x-ms-blob-type', 'BlockBlob'], ...propertiesOf(options)]
@@ -261,7 +263,8 @@ export class AzureStore extends HttpStore {
   protected async *pages(listing: Listing): AsyncIterable<ListedPage> {
     for await (const { text } of this.#answers(listing, listing.hasVersions ? 'versions' : '')) {
       const objects = withoutFolders(text)
-      yield { names: keysIn(objects), sizes: listing.hasSizes === true ? valuesOf(objects, SIZES, Number) : [] }
+      const sizes = listing.hasSizes === true ? valuesOf(objects, SIZES, Number) : []
+      yield { names: keysIn(objects), sizes, ...parseListEtags(objects, listing) }
     }
   }
 

@@ -104,6 +104,7 @@ export class JsonStore extends HttpStore {
   }
 
   override readonly versionHeader = 'x-goog-generation'
+  override readonly labelHeader = 'x-goog-meta-paceline'
 
   protected override withCondition(request: HttpRequest, version: string | null): HttpRequest {
     return { ...request, query: `ifGenerationMatch=${encodePart(version ?? '0')}&${request.query}` }

@@ -13,6 +13,7 @@ export interface ListQuery {
   /** Paths up to this one aren't needed. Azure and some servers list them all the same, and Google lists this one. */
   readonly after?: string | undefined
   readonly hasSizes?: boolean
+  readonly hasEtags?: boolean
   /** Names on the first page, if a few may be enough. Default: a full page. */
   readonly firstMax?: number
 }
@@ -21,6 +22,8 @@ export interface ListedPage {
   readonly names: readonly string[]
   /** Bytes of each object. Empty if they weren't asked for, or if the server doesn't tell them all. */
   readonly sizes: readonly number[]
+  /** The same for their ETags. Google's listings have none. */
+  readonly etags?: readonly string[]
 }
 
 /** What a service is asked for. It has whole keys, and so do its pages. */
@@ -49,11 +52,14 @@ export function pageBelow(prefix: string, page: ListedPage): ListedPage {
   const hasSizes = page.sizes.length === page.names.length
   const names: string[] = []
   const sizes: number[] = []
+  const hasEtags = page.etags?.length === page.names.length
+  const etags: string[] = []
 
   page.names.forEach((key, at) => {
     if (!key.startsWith(prefix) || key.endsWith('/')) return
     names.push(key.slice(prefix.length))
     if (hasSizes) sizes.push(page.sizes[at] as number)
+    if (hasEtags) etags.push(page.etags?.[at] as string)
   })
-  return { names, sizes }
+  return { names, sizes, ...(hasEtags && { etags }) }
 }

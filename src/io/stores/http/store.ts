@@ -65,6 +65,12 @@ export interface Version {
 
 type Tolerates = NonNullable<HttpRequest['tolerates']>
 
+interface Labelled {
+  readonly label: string
+  readonly partBytes: number | null
+  readonly tolerates: Tolerates
+}
+
 /** Errors by the path of their object, relative to the base. */
 export type Failures = Map<string, unknown>
 
@@ -84,6 +90,7 @@ export abstract class HttpStore implements Store {
   /** By path: the size that the last answer to a ranged get has told. It may be out of date, because puts replace objects. */
   readonly #seenSizes = new Map<string, number>()
   readonly #creating = new Map<OpOptions | undefined, readonly Header[]>()
+  readonly #labels = new Map<string, OpOptions>()
 
   constructor({ base, endpoint, buffers, options, profile }: StoreParts, layout: Layout) {
     this.base = asFolder(base)
@@ -371,11 +378,11 @@ export abstract class HttpStore implements Store {
     await this.upload(name, this.#uploadOfBuffer(body, partBytes))
   }
 
-  #uploadOfBuffer(body: Buffer, partBytes: number): Upload {
+  #uploadOfBuffer(body: Buffer, partBytes: number, call?: Call): Upload {
     const slice = (offset: number, length: number): Buffer => body.subarray(offset, offset + length)
     const crcOfPages: Content['crcOfPages'] = (offset, length, crc) =>
       length === 0 ? crc : crc32(slice(offset, length), crc)
-    return { ...this.#uploadOf(body.length, partBytes, { slice, crcOfPages }), needsAnswer: true }
+    return { ...this.#uploadOf(body.length, partBytes, { slice, crcOfPages }, call), needsAnswer: true }
   }
 
   /** Like `writeIf`, as an upload of one part. `send` gets the last request, which has the condition. Not for Google. */
@@ -389,6 +396,35 @@ export abstract class HttpStore implements Store {
     const request = { ...this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body)), tolerates }
     return this.endpoint.request(version === undefined ? request : this.withCondition(request, version))
   }
+
+  /**
+   * Puts an object with `label` as its metadata, in parts if `partBytes` isn't null. Returns the answer to the last request, or null after
+   * an upload to Google.
+   */
+  async writeLabelled(
+    name: string,
+    body: Buffer,
+    { label, partBytes, tolerates }: Labelled,
+  ): Promise<HttpResponse | null> {
+    // Headers are kept for each object of options.
+    const options = this.#labels.getOrInsert(label, { headers: { [this.labelHeader]: label } })
+    const call = { options, sentAt: 0, firstByteAt: 0 }
+    if (partBytes === null) {
+      const request = this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body), call)
+      return await this.endpoint.request({ ...request, tolerates })
+    }
+
+    let answer: HttpResponse | null = null
+    const complete = async (request: HttpRequest): Promise<HttpResponse> => {
+      answer = await this.endpoint.request(request)
+      return answer
+    }
+    await this.upload(name, { ...this.#uploadOfBuffer(body, partBytes, call), complete })
+    return answer
+  }
+
+  /** The header in the answer to a get that has the label of `writeLabelled`. */
+  readonly labelHeader: string = 'x-amz-meta-paceline'
 
   protected withCondition(request: HttpRequest, version: string | null): HttpRequest {
     const condition: Header = version === null ? ['if-none-match', '*'] : ['if-match', version]

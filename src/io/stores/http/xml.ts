@@ -3,6 +3,7 @@
 import { XMLParser } from 'fast-xml-parser'
 import { z } from 'zod'
 import { IoError, orElse } from '../../../shared/io-errors.ts'
+import type { ListedPage, ListQuery } from './listing.ts'
 
 const parser = new XMLParser({
   ignoreAttributes: true,
@@ -104,6 +105,11 @@ export function parseListPage(text: string): string[] {
 /** The sizes on a page of a listing, in the order of its keys. */
 export function parseListSizes(text: string): number[] {
   return valuesOf(text, /<Size>(\d+)<\/Size>/g, Number)
+}
+
+/** The ETags on a page of a listing, if they are wanted. Azure spells them `Etag`. */
+export function parseListEtags(text: string, { hasEtags }: Pick<ListQuery, 'hasEtags'>): Pick<ListedPage, 'etags'> {
+  return hasEtags === true ? { etags: valuesOf(text, /<E[Tt]ag>([^<]*)</g, decodeEntities) } : {}
 }
 
 /** Reads the first two groups of each match of a global pattern. */

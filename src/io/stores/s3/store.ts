@@ -14,7 +14,15 @@ import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import type { HttpResponse } from '../http/operation.ts'
 import type { Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Layout, type StoreParts, type Version } from '../http/store.ts'
-import { escapeText, markersCalled, pagesOf, parseListPage, parseListSizes, tagSet } from '../http/xml.ts'
+import {
+  escapeText,
+  markersCalled,
+  pagesOf,
+  parseListEtags,
+  parseListPage,
+  parseListSizes,
+  tagSet,
+} from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
 import { AFTER_VERSION, Bulk, DELETES_MAX, fitsInXml } from './bulk.ts'
 import { parsePlace } from './place.ts'
@@ -213,7 +221,8 @@ export class S3Store extends HttpStore {
         .catch(this.endpoint.failAtBucket)
     }
     for await (const { text } of pagesOf(ask, hasVersions ? AFTER_VERSION : markersCalled('NextContinuationToken'))) {
-      yield { names: parseListPage(text), sizes: listing.hasSizes === true ? parseListSizes(text) : [] }
+      const sizes = listing.hasSizes === true ? parseListSizes(text) : []
+      yield { names: parseListPage(text), sizes, ...parseListEtags(text, listing) }
     }
   }
 

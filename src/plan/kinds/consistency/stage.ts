@@ -79,7 +79,7 @@ export const consistency = stageKind({
       ...(named === undefined ? {} : { areNamed: true }),
       ...(!written.one_mount && { refusesOneMount: true }),
       opsPerSecond: (rate ?? plan.settings.rate).opsPerSecond,
-      // Its objects are small, so their whole time is silence.
+      // The objects of its measured calls are small, so their whole time is silence.
       opTimeoutMs: patienceOf(plan.settings).silenceMs,
     })
     // An agent whose storage hangs ends late, and may have seen a broken promise.
@@ -101,9 +101,9 @@ export const consistency = stageKind({
   },
   effects({ iterations, isCleaned }) {
     const bases = iterations.flat().flatMap(({ work }) => work.bases)
-    const things = bases.some(isRemote) ? 'objects' : 'files'
+    const things = bases.some(isRemote) ? 'small objects, and a few of 10 MiB,' : 'small files'
     const rest = isCleaned ? 'The cleanup deletes the rest' : 'Without a cleanup stage, a few of them stay'
-    const text = `A consistency stage creates, replaces and deletes small ${things} in a new folder in ${placesText(bases)}. ${rest}.`
+    const text = `A consistency stage creates, replaces and deletes ${things} in a new folder in ${placesText(bases)}. ${rest}.`
     return { sentences: bases.length === 0 ? [] : [text] }
   },
 })

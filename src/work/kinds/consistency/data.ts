@@ -32,7 +32,17 @@ export function promisesOn(storage: 'files' | 'objects'): PromiseName[] {
 }
 
 /** What a round does before the calls that it judges. A promise with only one kind of round has `plain`. */
-export const ROUND_KINDS = ['plain', 'new_name', 'deleted_name', 'folder', 'early_look', 'longer', 'same_size'] as const
+export const ROUND_KINDS = [
+  'plain',
+  'new_name',
+  'deleted_name',
+  'folder',
+  'early_look',
+  'longer',
+  'same_size',
+  'in_parts',
+  'large',
+] as const
 export type RoundKind = (typeof ROUND_KINDS)[number]
 
 /** For each promise and agent. */

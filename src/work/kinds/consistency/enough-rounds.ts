@@ -18,10 +18,23 @@ export function roundKindsOf(promise: PromiseName, isOnFiles: boolean): readonly
     case 'read_after_write':
       return ['new_name', 'longer', 'early_look', 'same_size', 'deleted_name']
     case 'list_after_write':
-      return ['new_name', 'early_look']
+      return isOnFiles ? ['new_name', 'early_look'] : ['new_name', 'early_look', 'longer']
     default:
       return ['plain']
   }
+}
+
+/** A promise holds without rounds of these kinds, because a storage may be too slow for them, or have no uploads in parts. */
+export const EXTRA_KINDS: readonly RoundKind[] = ['in_parts', 'large']
+
+/** Returns the extra kinds of rounds that a promise gets. One of those rounds can break it. */
+export function extraKindsOf(promise: PromiseName, isOnFiles: boolean): readonly RoundKind[] {
+  return !isOnFiles && (promise === 'atomic_replace' || promise === 'list_after_write') ? EXTRA_KINDS : []
+}
+
+/** Leaves out the counts of extra kinds. */
+export function neededIn<Count extends Pick<KindCount, 'kind'>>(counts: readonly Count[]): Count[] {
+  return counts.filter(({ kind }) => !EXTRA_KINDS.includes(kind))
 }
 
 type RoundTimes = NonNullable<KindCount['lastMs']>
@@ -106,7 +119,7 @@ export function roundsWanted(reports: readonly Report[], afterMs?: number): Map<
     // One round is enough to break a promise.
     if (tallies.some(({ broken }) => broken > 0)) continue
 
-    const counts = addKindCounts(tallies.flatMap(({ kinds = [] }) => kinds))
+    const counts = addKindCounts(tallies.flatMap(({ kinds = [] }) => neededIn(kinds)))
     const isRefused = tallies.some(({ refusal }) => refusal !== '')
     if (isRefused && counts.some(({ contested }) => contested === 0)) continue
 

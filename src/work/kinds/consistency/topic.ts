@@ -7,7 +7,7 @@ import { amount, count, type Data, text } from '../../results/result-values.ts'
 import { agentOfWriter } from '../../writers.ts'
 import { endpointSchema, PROMISES, type Report, reportSchema, TEXT_CHARS_MAX } from './data.ts'
 
-/** More than any round writes to one name. */
+/** Longer contents travel as one line and a length. */
 export const CONTENTS_CHARS_MAX = 16_384
 export const NAMES_MAX = 200
 
@@ -26,6 +26,11 @@ const askSchema = z.object({
   ]),
   contents: text(CONTENTS_CHARS_MAX).exactOptional(),
   version: text(1000).exactOptional(),
+  /** For a put: the metadata that it gets, and whether it is an upload in parts. */
+  label: z.enum(['old', 'new']).exactOptional(),
+  inParts: z.literal(true).exactOptional(),
+  /** It is of a round that no promise needs, so it isn't in the stage's figures. */
+  isExtra: z.literal(true).exactOptional(),
   /** The ID of the ask that got the lock. */
   lock: count.exactOptional(),
   /** When to begin, by the clock of the agent that is asked. Default: at once. */
@@ -34,6 +39,10 @@ const askSchema = z.object({
   isCrowded: z.boolean().exactOptional(),
 })
 export type Ask = Data<typeof askSchema>
+
+/** What a put, a get or a listing has told about an object besides its contents. */
+const factsSchema = z.object({ bytes: count.optional(), etag: text(200).optional(), label: text(200).optional() })
+export type Facts = Data<typeof factsSchema>
 
 const answerSchema = z.object({
   /** Of the ask. */
@@ -47,6 +56,7 @@ const answerSchema = z.object({
   contents: text(CONTENTS_CHARS_MAX).exactOptional(),
   version: text(1000).exactOptional(),
   names: z.array(text(16)).max(NAMES_MAX).exactOptional(),
+  facts: factsSchema.exactOptional(),
   endpoint: endpointSchema,
   /** How many endpoints the agent has. */
   endpointCount: z.int().min(1).max(100_000),

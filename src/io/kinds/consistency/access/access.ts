@@ -5,6 +5,7 @@
 
 import { codeOf, describeReason } from '../../../../shared/io-errors.ts'
 import type { Endpoint } from '../../../../work/kinds/consistency/data.ts'
+import type { Ask, Facts } from '../../../../work/kinds/consistency/topic.ts'
 import type { OnStores } from '../../../../work/types.ts'
 import type { Permit } from '../../../engine/targets/permit.ts'
 import type { StorageAccess } from '../../../stores/remote.ts'
@@ -15,6 +16,7 @@ import type { StorageAccess } from '../../../stores/remote.ts'
  */
 export type Outcome<Value = null> = {
   readonly requestId?: string
+  readonly facts?: Facts
   /** When the call really began and ended, if it may have waited for a thread before. */
   readonly span?: readonly [number, number]
   /** For `unknown`: the storage only says that the call has met another one, which a race is meant to cause. */
@@ -40,7 +42,7 @@ export interface Lock {
 }
 
 /**
- * The stage's folder through one endpoint or mount. Names are relative to it and may contain slashes. Contents are ASCII, 64 KiB at most. `at`: a moment
+ * The stage's folder through one endpoint or mount. Names are relative to it and may contain slashes. Contents are ASCII: see long-contents.ts. `at`: a moment
  * within the next few ms at which a call on files begins. Its thread keeps that far more precisely than a timer.
  */
 export interface Access {
@@ -56,6 +58,8 @@ export interface Access {
   write(name: string, contents: string): Promise<Outcome>
   /** Writes and closes a file with a fresh name in the same folder, and renames it; or puts. */
   replace(name: string, contents: string, at?: number): Promise<Outcome>
+  /** Objects only: a put with metadata, whose outcome has `facts`. */
+  putVersion?(name: string, contents: string, label: NonNullable<Ask['label']>, inParts: boolean): Promise<Outcome>
   /** Objects only: a put on the condition that the object still has this version. */
   swap(name: string, version: string, contents: string): Promise<Outcome>
   /** Objects only: `swap`, or `create` for null, as an upload in parts. `span` is that of its last request. */
@@ -66,8 +70,8 @@ export interface Access {
   read(name: string, at?: number): Promise<Outcome<{ readonly contents: string; readonly version: string }>>
   /** Files only: opens an existing file, and tries to lock it without waiting. */
   lock(name: string, kind: LockKind, at?: number): Promise<Outcome<Lock>>
-  /** All names directly in the folder, without their path. */
-  list(folder: string): Promise<Outcome<readonly string[]>>
+  /** All names directly in the folder, without their path. On object storage, the outcome has the `facts` of the `wanted` one. */
+  list(folder: string, wanted?: string): Promise<Outcome<readonly string[]>>
   /** Unlinks a file, or deletes an object. */
   remove(name: string): Promise<Outcome>
   /** Files only: one rmdir. */

@@ -2,17 +2,19 @@
 
 import { causeCodeOf } from '../../../../shared/io-errors.ts'
 import { supports } from '../../../../shared/schemes.ts'
+import type { Facts } from '../../../../work/kinds/consistency/topic.ts'
 import { listObjects, type Permit, removeObjects, untilPermitted } from '../../../engine/targets/permit.ts'
 import { openMeasuredRemote } from '../../../engine/tasks/measured-remote.ts'
 import type { HttpResponse } from '../../../stores/http/operation.ts'
 import { provideBucket } from '../../../stores/http/probe.ts'
 import type { HttpStore } from '../../../stores/http/store.ts'
-import { parseFault } from '../../../stores/http/xml.ts'
+import { childOfRoot, parseFault } from '../../../stores/http/xml.ts'
 import { serversOf, settingsFor } from '../../../stores/remote.ts'
 import type { Store } from '../../../stores/types.ts'
 import { now, sleep } from '../../../system/clock.ts'
 import { checkAllowed } from '../../../system/containment.ts'
 import { hostName } from '../../../system/environment.ts'
+import { toBytes, toText } from '../long-contents.ts'
 import { type Access, type AccessOptions, Deadlines, DONE, isKept, type Outcome, unknown } from './access.ts'
 
 const ID_HEADERS = ['x-amz-request-id', 'x-ms-request-id', 'x-guploader-uploadid']
@@ -23,6 +25,8 @@ const REFUSALS = ['NotImplemented', 'UnsupportedHeader', 'ConditionHeadersNotSup
 const CONFLICTS = ['ConditionalRequestConflict', 'OperationAborted', 'InvalidBlockList']
 /** Uploads that begin together drift apart. So their last requests wait for a multiple of this time after their common start. */
 const SLOT_MS = 50
+/** S3 takes no smaller parts, except for the last one. */
+const PART_BYTES = 5 * 2 ** 20
 const TOO_MANY_REQUESTS = 429
 /** A proxy may answer some of these reads, so one isn't enough to learn how the server reports a missing object. */
 const PROBES = 12
@@ -78,6 +82,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
     create: (name, contents) => send(name, contents, null, { isWritten: true }),
     write,
     replace: write,
+    putVersion: (...args) => deadlines.run(() => putVersion(store, ...args)),
     swap: async (name, version, contents) => (version === '' ? noVersion : await send(name, contents, version, null)),
     upload: async (name, version, contents, at = 0) => {
       if (!supports(base, 'conditionalParts'))
@@ -85,7 +90,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
       return version === '' ? noVersion : await deadlines.run(() => upload(store, name, contents, version, at))
     },
     read: (name) => deadlines.run(() => read(store, name, bare)),
-    list: (name) => deadlines.run(() => list(store, name)),
+    list: (name, wanted) => deadlines.run(() => list(store, name, wanted)),
     remove: (name) => deadlines.run(async () => outcomeOf(await store.deleteOne(name, isThrottled), null)),
     removeAll: (except, permit) => deadlines.run(() => removeAll(store, except, permit), { isLimited: false }),
     createFolder: onlyFiles,
@@ -146,7 +151,32 @@ async function put<Value>(
   version: string | null | undefined,
   value: Value,
 ): Promise<Outcome<Value>> {
-  return outcomeOf(await store.writeIf(name, Buffer.from(contents, 'latin1'), version, answersTo(version)), value)
+  return outcomeOf(await store.writeIf(name, toBytes(contents), version, answersTo(version)), value)
+}
+
+async function putVersion(
+  store: HttpStore,
+  name: string,
+  contents: string,
+  label: string,
+  inParts: boolean,
+): Promise<Outcome> {
+  const body = toBytes(contents)
+  const partBytes = inParts ? Math.min(PART_BYTES, body.length) : null
+  const answer = await store.writeLabelled(name, body, { label, partBytes, tolerates: answersTo(undefined) })
+  if (answer === null) return { ...DONE, facts: { label } }
+
+  const etag = plainEtag(answer.headers.etag ?? childOfRoot(answer.text, 'ETag'))
+  return { ...outcomeOf(answer, null), facts: { etag, label } }
+}
+
+/** Listings, gets and puts differ in their quotes. */
+function plainEtag(value: unknown): string | undefined {
+  return shortText(value)?.replace(/^W\/|"/g, '') || undefined
+}
+
+function shortText(value: unknown): string | undefined {
+  return typeof value === 'string' ? value.slice(0, ID_CHARS_MAX) : undefined
 }
 
 async function upload(
@@ -192,16 +222,25 @@ async function read(store: HttpStore, name: string, bare: Bare404): ReturnType<A
   // A server that dies in such an answer would seem to have half an object.
   if (status === 200 && !hasEnd) return unknown('the answer has no Content-Length, so it may be a part of the object')
   if (status < 300 && status !== 200) return unknown(`the answer (${status}) may be a part of the object`)
-  return outcomeOf(answer, { contents: data.toString('latin1'), version: String(headers[store.versionHeader] ?? '') })
+
+  const facts = { bytes: data.length, etag: plainEtag(headers.etag), label: shortText(headers[store.labelHeader]) }
+  return {
+    ...outcomeOf(answer, { contents: toText(data), version: String(headers[store.versionHeader] ?? '') }),
+    facts,
+  }
 }
 
-async function list(store: HttpStore, folder: string): Promise<Outcome<string[]>> {
+async function list(store: HttpStore, folder: string, wanted = ''): Promise<Outcome<string[]>> {
   const start = folder === '' || folder.endsWith('/') ? folder : `${folder}/`
   const names = new Set<string>()
-  for await (const page of store.walk(start)) {
-    for (const name of page) names.add(name.slice(start.length).replace(/\/.*/s, ''))
+  let facts: Facts | undefined
+  for await (const page of store.entries({ start, hasSizes: true, hasEtags: true })) {
+    for (const name of page.names) names.add(name.slice(start.length).replace(/\/.*/s, ''))
+
+    const at = page.names.indexOf(start + wanted)
+    if (at >= 0) facts = { bytes: page.sizes[at], etag: plainEtag(page.etags?.[at]) }
   }
-  return { is: 'done', value: [...names] }
+  return { is: 'done', value: [...names], ...(facts && { facts }) }
 }
 
 async function removeAll(store: HttpStore, except: ReadonlySet<string>, permit?: Permit): Promise<Outcome<number>> {

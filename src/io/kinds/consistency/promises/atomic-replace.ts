@@ -1,5 +1,6 @@
-/** While a file or object is replaced, readers see the old or the new contents. */
+/** While a file or object is replaced, readers see the old or the new version, and nothing of the other one. */
 
+import { lengthOf } from '../long-contents.ts'
 import type { Rule } from '../round.ts'
 import {
   broken,
@@ -13,42 +14,74 @@ import {
   undecided,
   type Verdict,
 } from '../verdict.ts'
+import { partOfOther, versionsFor } from './versions.ts'
 
-/** More than two pages of 4 KiB. */
-const BYTES = 8200
 const READS_MAX = 8
 
 export const atomicReplace: Rule = {
   isRace: true,
-  async play(round) {
-    // Both have one size, so a size from a cache doesn't cut a read short.
-    const lines = Math.ceil(BYTES / round.contents('old').length)
-    const old = round.contents('old', lines)
-    if ((await round.setUp(old)) === null) return
-    const [writer, ...readers] = round.participants
+  async play(round, kind) {
+    const [old, next] = (await versionsFor(round, kind)) ?? []
+    if (old === undefined) return
+    const [writer, firstReader = writer, ...others] = round.participants
+    const write = await round.call(writer, { op: 'write', ...old })
+    if ((await round.awaitReads(write)) === null) return
+
     const at = await round.moment()
     let isOver = false
-    const reads: Reply[] = []
+    const looks: Reply[] = []
     const keepReading = async (participant: Participant): Promise<void> => {
-      for (let n = 0; n < READS_MAX && !isOver; n++) reads.push(await round.call(participant, { op: 'read', at }))
+      for (let n = 0; n < READS_MAX && !isOver; n++) looks.push(await round.call(participant, { op: 'read', at }))
     }
-    const replacing = round.call(writer, { op: 'replace', contents: round.contents('new', lines), at })
-    const reading = Promise.all(readers.map(keepReading))
+    const list = async (): Promise<number> => looks.push(await round.call(firstReader, { op: 'list', at }))
+    const isOnObjects = round.table.storage === 'objects'
+
+    const replacing = round.call(writer, { op: 'replace', ...next, at })
+    const looking = [...[firstReader, ...others].map(keepReading), isOnObjects && round.until(list, () => isOver)]
     const replace = await replacing
     isOver = true
-    await reading
-    round.table.judge(judge(old, replace, reads))
+    // A server may bring the headers up to date just after the body.
+    if (isOnObjects) looks.push(await round.call(firstReader, { op: 'read' }))
+    await Promise.all(looking)
+    round.table.judge(judge(write, replace, looks))
   },
 }
 
-/** Every reader had seen the old contents before. */
-function judge(old: string, replace: Reply, reads: readonly Reply[]): Verdict {
-  const seen = reads.filter(isAnswered)
-  if (!isDone(replace) || seen.length === 0) return undecided([replace, ...reads])
-  const wrong = seen.find(({ contents }) => contents !== old && contents !== replace.sent)
-  if (wrong === undefined) return held(pairsOf([replace], seen).filter(overlap))
-  const found = isDone(wrong)
-    ? `read ${wrong.contents?.length} bytes that were neither the old nor the new contents`
-    : 'found nothing'
-  return broken(`${wrong.participant.agent} ${found} while ${replace.participant.agent} replaced it`, [replace, wrong])
+/** Every reader had seen the `old` version before. */
+function judge(old: Reply, replace: Reply, looks: readonly Reply[]): Verdict {
+  const reads = looks.filter((look) => look.op === 'read' && isAnswered(look))
+  if (!isDone(replace) || reads.length === 0) return undecided([replace, ...looks])
+
+  for (const look of looks.filter(isAnswered)) {
+    const fault = look.op === 'read' ? faultOfRead(look, old, replace) : faultOfListing(look, old, replace)
+    if (fault !== null)
+      return broken(`${look.participant.agent} ${fault} while ${replace.participant.agent} replaced it`, [
+        replace,
+        look,
+      ])
+  }
+  return held(pairsOf([replace], reads).filter(overlap))
+}
+
+function faultOfRead(read: Reply, old: Reply, replace: Reply): string | null {
+  const { contents = '' } = read
+  if (!isDone(read)) return 'found nothing'
+
+  const isNew = firstLineOf(contents) === firstLineOf(replace.sent)
+  const [own, other] = isNew ? [replace, old] : [old, replace]
+  const part = firstLineOf(contents) === firstLineOf(own.sent) ? partOfOther(read, own, other) : null
+  if (part !== null) return `read the ${isNew ? 'new' : 'old'} contents with the ${part} of the other version`
+  return contents === own.sent
+    ? null
+    : `read ${lengthOf(contents)} bytes that were neither the old nor the new contents`
+}
+
+/** A listing that is only late is the business of list_after_write. */
+function faultOfListing(listing: Reply, old: Reply, replace: Reply): string | null {
+  const isMixed = partOfOther(listing, old, replace) !== null && partOfOther(listing, replace, old) !== null
+  return isMixed ? 'got a listing with the length of one version and the ETag of the other' : null
+}
+
+function firstLineOf(contents: string): string {
+  return contents.slice(0, contents.indexOf('\n'))
 }
