@@ -21,7 +21,7 @@ it('an honest bucket holds, also with large objects and uploads in parts', async
   const { code, output, left } = await check(null)
 
   expect([code, left], output).toEqual([0, []])
-  expect(output.match(/[1-9]\d* had small uploads in parts, and [1-9]\d* objects above 8 MiB/g)).toHaveLength(2)
+  expect(output.match(/[1-9]\d* had small uploads in parts, and [1-9]\d* went above 8 MiB/g)).toHaveLength(2)
 })
 
 it.each<Mixing>([

@@ -130,7 +130,7 @@ export function describeHeld({
   const extras =
     large === undefined
       ? ''
-      : `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${formatCount(large)} objects above 8 MiB`
+      : `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${formatCount(large)} went above 8 MiB`
   return `${name} held in ${plural(contested, 'contested round')}${where}${seen}${open}${describeSensitivity(oneIn)}${extras}`
 }
 

@@ -10,6 +10,7 @@ import type { Clock } from '../../system/clock.ts'
 import type { Access } from './access/access.ts'
 import type { Caller } from './caller.ts'
 import type { Peers } from './peers.ts'
+import { PromiseLanes } from './promise-lanes.ts'
 import { append } from './promises/append.ts'
 import { atomicReplace } from './promises/atomic-replace.ts'
 import { compareAndSwap } from './promises/compare-and-swap.ts'
@@ -43,12 +44,6 @@ const RULES: Record<PromiseName, () => Rule> = {
 const PARTICIPANTS_MAX = 4
 /** A leader plays with the same few agents for this long, so that it needs few connections. */
 const PARTNERS_MS = 1000
-/** The pause after a round without a verdict doubles up to this, so that a dead storage isn't flooded. */
-const REST_MS_MAX = 250
-/** The share of a promise's calls that its extra rounds get. */
-const EXTRA_SHARE = 0.25
-/** A leader's large round number n begins n² times this after the start: 13 in 25 s, and 155 in an hour. Each moves up to 100 MiB. */
-const LARGE_ROUND_MS = 150
 /** The time for the last look of a promise, after its last round. A listing and then a read may each take 5 s. */
 const LAST_LOOK_MS = 11_000
 /** The usual time between two reports to the other agents. */
@@ -193,133 +188,63 @@ export class Leader {
     return kinds?.[(number + agents.indexOf(agent)) % kinds.length]
   }
 
-  /** The time for one call of a lane. The promises that are played share the rate equally. An agent serves about as many calls as it asks for. */
-  #callMs(lanes: number): number {
-    return (1000 * lanes * this.#kinds.size) / (this.#options.work.opsPerSecond ?? Number.POSITIVE_INFINITY)
-  }
-
-  /** Plays the rounds of one promise in its lanes until no more begin, and then takes a last look at what they have left. */
+  /** Plays the rounds of one promise until no more begin, and then takes a last look at what they have left. */
   async #play(promise: PromiseName, score: Score): Promise<void> {
-    const { accesses, peers, clock } = this.#options
+    const { work, accesses, clock } = this.#options
     const rule = RULES[promise]()
     if (rule.finish !== undefined) score.needLastLook()
-    let number = 0
-    let restMs = 0
 
-    /** For a round that begins now. */
-    const newTable = (kind: RoundKind | null): Table => {
-      const beganMs = clock.now() - this.#startedAt
-      const hasRival = !rule.isRace || accesses.length > 1 || peers.others().length > 0
-      const isExtra = kind !== null && EXTRA_KINDS.includes(kind)
-      const table = this.#table(promise, {
-        judge: (verdict) => {
-          if (isExtra && verdict.is === 'undecided') return
-          score.add(verdict, { kind, hasRival, beganMs })
-          restMs = verdict.is === 'undecided' ? Math.min(REST_MS_MAX, 2 * restMs + 1) : 0
-          if (verdict.is === 'broken') this.#tell()
-        },
-        took: (ms, isVisible) => score.took(ms, isVisible),
-      })
-      return isExtra ? { ...table, isExtra } : table
-    }
-
-    /** The rounds whose names may exist. */
-    const undeleted = new Set<number>()
-    const newRound = (kind: RoundKind): Round => new Round(newTable(kind), number++, this.#participants())
-    const playRound = async (round: Round, kind: RoundKind): Promise<void> => {
-      if (rule.finish === undefined) undeleted.add(round.number)
-      await rule.play(round, kind)
-      const { remover } = round
-      if (remover === null || score.evidence.has(String(round.number))) return
-
-      const removal = await round.call(round.participants[0], { op: remover })
-      if (isDone(removal) && round.unanswered === 0) undeleted.delete(round.number)
-    }
-
-    const { lanes = 1 } = rule
-    const hasExtras = extraKindsOf(promise, accesses[0]?.storage !== 'objects').length > 0
-    const callMs = (): number => this.#callMs(hasExtras ? lanes / (1 - EXTRA_SHARE) : lanes)
-    /** The rounds that hold a lane, and when they began. */
-    const open = new Map<Round, number>()
-    let [turn, lastCalls] = [0, 0]
-    const keepPlaying = async (firstAt: number): Promise<void> => {
-      for (let nextAt = firstAt; await this.#waitUntil(nextAt);) {
-        const began = clock.now()
-        const kind = this.#kindOf(promise, turn)
-        // With enough rounds, a promise leaves the extra time to the others.
-        nextAt = began + PING_MS
-        if (kind === undefined) continue
-
-        turn++
-        const round = newRound(kind)
-        open.set(round, began)
-        await playRound(round, kind)
-        lastCalls = round.calls
-        if (!open.delete(round)) return
-        nextAt = Math.max(began + round.calls * callMs(), restMs === 0 ? 0 : clock.now() + restMs)
-      }
-    }
-
-    const playing = new Set<Promise<unknown>>()
-    const defects: unknown[] = []
-    const startLane = (rounds: Promise<void>): void => {
-      const lane: Promise<unknown> = rounds
-        .catch((error: unknown) => defects.push(error))
-        .finally(() => playing.delete(lane))
-      playing.add(lane)
-    }
-    for (let lane = 0; lane < lanes; lane++) startLane(keepPlaying(0))
-    if (hasExtras) startLane(this.#playExtras(newRound, playRound))
-
-    // A round that waits for long leaves its lane to a new one.
-    while (defects.length === 0 && (await this.#waitUntil(clock.now() + PING_MS))) {
-      for (const [round, began] of [...open].filter(([one]) => this.#mayOvertake(one))) {
-        open.delete(round)
-        startLane(keepPlaying(began + Math.max(round.calls, lastCalls) * callMs()))
-      }
-    }
-    await Promise.all(playing)
-    if (defects.length > 0) throw defects[0]
-    if (score.counts.rounds === 0) return
-
-    const isDeleted = (name: string): boolean => Number(name) < number && !undeleted.has(Number(name))
-    await this.#lookLast(rule, score, { table: newTable(null), number, isDeleted })
+    const lanes = new PromiseLanes(rule, {
+      ...{ clock, startedAt: this.#startedAt, dueAt: this.#dueAt },
+      extraKinds: extraKindsOf(promise, accesses[0]?.storage !== 'objects'),
+      waitUntil: (at) => this.#waitUntil(at),
+      kindOf: (turn) => this.#kindOf(promise, turn),
+      // The promises that are played share the rate equally. An agent serves about as many calls as it asks for.
+      callMs: () => (1000 * this.#kinds.size) / (work.opsPerSecond ?? Number.POSITIVE_INFINITY),
+      newRound: (kind, number, onVerdict) =>
+        new Round(this.#scoringTable(promise, rule, score, kind, onVerdict), number, this.#participants()),
+      mayOvertake: (round) => this.#mayOvertake(round),
+      isEvidence: ({ number }) => score.evidence.has(String(number)),
+    })
+    await lanes.run()
+    if (score.counts.rounds > 0) await this.#lookLast(promise, rule, score, lanes)
   }
 
-  /** Plays extra rounds during the duration. They take at most a third of the time, so that the needed ones keep their pace. */
-  async #playExtras(
-    newRound: (kind: RoundKind) => Round,
-    play: (round: Round, kind: RoundKind) => Promise<void>,
-  ): Promise<void> {
-    const { clock } = this.#options
-    let [large, kind]: [number, RoundKind] = [0, 'large']
-    for (let nextAt = 0; nextAt < this.#dueAt && (await this.#waitUntil(nextAt));) {
-      const began = clock.now()
-      const isLargeDue = began >= this.#startedAt + LARGE_ROUND_MS * large ** 2
-      kind = isLargeDue && kind !== 'large' ? 'large' : 'in_parts'
-      if (kind === 'large') large++
+  /** Returns the table for a round that begins now, and whose verdict goes into `score`. `kind` is null for the last look. */
+  #scoringTable(
+    promise: PromiseName,
+    rule: Rule,
+    score: Score,
+    kind: RoundKind | null,
+    onVerdict?: (verdict: Verdict) => void,
+  ): Table {
+    const { accesses, peers, clock } = this.#options
+    const beganMs = clock.now() - this.#startedAt
+    const hasRival = !rule.isRace || accesses.length > 1 || peers.others().length > 0
+    const isExtra = kind !== null && EXTRA_KINDS.includes(kind)
 
-      const round = newRound(kind)
-      await play(round, kind)
-      nextAt = began + Math.max(3 * (clock.now() - began), round.calls * this.#callMs(1 / EXTRA_SHARE), PING_MS / 5)
+    const judge = (verdict: Verdict): void => {
+      if (isExtra && verdict.is === 'undecided') return
+      score.add(verdict, { kind, hasRival, beganMs })
+      onVerdict?.(verdict)
+      if (verdict.is === 'broken') this.#tell()
     }
+    const table = this.#table(promise, { judge, took: (ms, isVisible) => score.took(ms, isVisible) })
+    return isExtra ? { ...table, isExtra } : table
   }
 
   /** Looks through all of this agent's endpoints: for what the rule checks at its end, or else for deleted names that are still listed. */
-  async #lookLast(
-    rule: Rule,
-    score: Score,
-    { table, number, isDeleted }: { table: Table; number: number; isDeleted: (name: string) => boolean },
-  ): Promise<void> {
+  async #lookLast(promise: PromiseName, rule: Rule, score: Score, lanes: PromiseLanes): Promise<void> {
     const { agent, accesses, clock } = this.#options
     const [first, ...more] = accesses.map((_, endpoint) => ({ agent, endpoint }))
     if (first === undefined) return
 
-    const round = new Round({ ...table, deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
+    const table = { ...this.#scoringTable(promise, rule, score, null), deadline: clock.now() + LAST_LOOK_MS }
+    const round = new Round(table, lanes.count, [first, ...more])
     if (rule.finish !== undefined) return score.endLastLook(await rule.finish(round))
     if (!this.#scores.has('delete_stays') || table.storage !== 'objects') return
 
-    const verdict = await findStillListed(round, isDeleted)
+    const verdict = await findStillListed(round, (name) => lanes.isDeleted(name))
     if (verdict !== null) this.#stillListed ??= { verdict, owner: score }
   }
 

@@ -18,7 +18,7 @@ type Version = Pick<Request, 'contents' | 'label' | 'inParts'>
 
 /** Returns the old and the new version for a round of this kind. Null if the storage is too slow for a large one. */
 export async function versionsFor(round: Round, kind: RoundKind): Promise<readonly [Version, Version] | null> {
-  const choice = hashText(round.contents('choice')) >>> 0
+  const choice = hashText(`${round.participants[0].agent} ${round.number}`) >>> 0
   if (kind === 'large' && !(await isFastEnough(round))) return null
 
   const inParts = kind === 'in_parts' || (kind === 'large' && choice % 4 < 2)
