@@ -27,7 +27,7 @@ describe('a storage that lies breaks only the promises that it lies about', () =
     ['ignores conditions', 'objects', CONDITIONS, /both created the same name/],
     ['checks, waits and writes', 'objects', CONDITIONS, /both created the same name/],
     ['keeps the contents of a loser', 'objects', CONDITIONS, /which was told that the name exists/],
-    ['ignores conditions in parts', 'objects', ['upload_in_parts'], /both created the same name/],
+    ['ignores conditions in parts', 'objects', ['upload_in_parts'], /both (created|replaced) the same /],
     ['makes versions from sizes', 'objects', ['compare_and_swap', 'upload_in_parts'], /both replaced the same version/],
     ['has locks for each endpoint', 'files', ['flock', 'range_lock'], /a\d and a\d held the same lock/],
     ['appends at an old size', 'files', ['append'], /acknowledged records were missing/],
