@@ -27,6 +27,6 @@ export function refuseOtherWorkload(text: string, shown: string): void {
 export function refuseOtherResults(file: string): void {
   if (!WARP_RESULTS.test(file)) return
 
-  const advice = `"paceline replay" repeats the operations of warp's .csv.zst files. ${MANUAL}`
+  const advice = `"paceline replay" repeats the operations of the .csv.zst files that warp writes with --full. ${MANUAL}`
   throw new PlanError('PLAN_NOT_TEXT', `${file} has results of warp, and isn't a plan. ${advice}`)
 }

@@ -23,7 +23,7 @@ import { type ChangedFrom, PlanSource } from './language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from './language/storage.ts'
 import { neededAgents } from './needed-agents.ts'
 import { objectFaults, reportFaults } from './object-faults.ts'
-import { noteFallingDedup, noteLargeCopies } from './pitfalls.ts'
+import { noteFallingDedup, noteLargeCopies, noteOtherNames } from './pitfalls.ts'
 import { removalOf } from './removal.ts'
 import { noteEqualShifts } from './shifts.ts'
 import { shownPlan } from './shown.ts'
@@ -232,6 +232,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, directUnits: Direct
   const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
   const workload = readWorkload(source, written.workload, ['workload'], prepare?.prefixShards ?? 1)
   const store = storeOptionsOf(source, written)
+  noteOtherNames(source, [], ['op_timeout', 'op_timeout_secs'])
   return {
     directUnits,
     region: regionOf(source, written),
@@ -256,7 +257,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, directUnits: Direct
       ...(!written.huge_pages && { hugePages: false }),
       ...(!written.check_puts && { checksPuts: false }),
       dynamicPutPool: written.dynamic_put_pool,
-      opTimeoutMs: written.op_timeout,
+      opTimeoutMs: written.op_timeout ?? written.op_timeout_secs,
       errorLimits: errorLimitsOf(source, error_handling),
       errorShareMax: error_handling.max_error_share,
       ...(error_handling.measure_throttling && {

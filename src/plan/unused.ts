@@ -4,7 +4,7 @@ import { supports } from '../shared/schemes.ts'
 import { stageKeys, type WrittenPlan } from './keys/schema.ts'
 import { expectationsIn, type PlanContext, type StageType } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
-import { isBelow } from './language/storage.ts'
+import { isBelow, isRelative } from './language/storage.ts'
 import { listedStages, type ParsedStage } from './stages/read-stages.ts'
 import { onlyPrepares } from './stages/skip.ts'
 
@@ -89,7 +89,7 @@ function noteWarmup(source: PlanSource, stages: readonly ParsedStage[]): void {
   source.notice(path, ': the warm-up comes before the duration and is not measured; in sai3-bench it is a part of both')
 }
 
-/** Refuses endpoints that no load would use. If only the entries with their own URI use them, it adds a notice. */
+/** Refuses endpoints that no load would use. If only the entries that ask for them use them, it adds a notice. */
 function noteEndpoints(
   source: PlanSource,
   { multi_endpoint, distributed }: WrittenPlan,
@@ -101,11 +101,24 @@ function noteEndpoints(
   const isSpread = (uri: string): boolean => multi_endpoint.endpoints.some((endpoint) => isBelow(uri, endpoint))
   if (isSpread(target)) return
 
+  if (stages.some(asksForEndpoints)) {
+    const why = 'because the target is not below any of the endpoints'
+    source.notice(['multi_endpoint'], `only applies below the target with use_multi_endpoint: true, ${why}`)
+    return
+  }
+
   const paths = stages.flatMap(({ ops = [] }) => ops.map(({ path }) => path))
   const ofAgents = distributed.agents.flatMap(({ target_override }) => target_override ?? [])
   const why = 'has no effect on paths below the target, which is not below any of the endpoints'
   if ([...paths, ...ofAgents].some(isSpread)) source.notice(['multi_endpoint'], why)
   else source.refuse(['multi_endpoint'], `${why}. Remove the target, or add it to them`)
+}
+
+/** With `use_multi_endpoint: true`, a relative path leads to the endpoints instead of the target. */
+function asksForEndpoints({ ops = [], prepares }: ParsedStage): boolean {
+  const sets = [...(prepares?.objects ?? []), ...(prepares?.tree ? [prepares.tree] : [])]
+  const entries = [...ops, ...sets.map(({ baseUri, spread }) => ({ path: baseUri ?? '', spread }))]
+  return entries.some(({ path, spread }) => spread === true && isRelative(path))
 }
 
 /** Plans of sai3-bench have least_connections on any storage, and must still run. */

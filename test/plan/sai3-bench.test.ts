@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { describePlan, parsePlan } from '../../src/plan/mod.ts'
+import { planOfText } from '../../src/plan/read.ts'
 import type { StageWork } from '../../src/work/types.ts'
-import { notices } from './helpers.ts'
+import { notices, refusal } from './helpers.ts'
 
 function worksOf(yaml: string, agent = 'a', members: readonly string[] = [agent]): StageWork[] {
   return parsePlan(yaml).stages.map(({ workFor }) => workFor(agent, members))
@@ -75,6 +76,30 @@ workload: [{ op: get, path: 'file:///m1/bench/deep/d/*' }, { op: get, path: 'fil
     expect(notices(parsePlan(yaml)).join()).toMatch(/^2:1: multi_endpoint has no effect on paths below the target/)
   })
 
+  const ASKS = 'use_multi_endpoint: true'
+  const elsewhere = (keys: string) => planOfText(`target: file:///m3/\n${endpoints}${keys}`, 'p.yaml', [], null, [])
+
+  it.each([
+    [`workload: [{ op: list, path: d/, ${ASKS} }]`],
+    [`prepare: { ensure_objects: [{ base_uri: d/, count: 1, ${ASKS} }] }`],
+    [
+      `prepare:
+  directory_structure: { width: 2, depth: 1, files_per_dir: 1 }
+  ensure_objects: [{ base_uri: d/, count: 2, ${ASKS} }]`,
+    ],
+  ])('replaces a target elsewhere for an entry that asks for it: %s', async (keys) => {
+    const plan = await elsewhere(keys)
+    expect(notices(plan)).toEqual([expect.stringContaining(`only applies below the target with ${ASKS}`)])
+
+    const targets = ['file:///m1/bench/d/', 'file:///m2/bench/d/'].map((uri) => ({ uri }))
+    expect(plan.stages[0]?.workFor('a')).toMatchObject({ targets })
+  })
+
+  it('is refused if the entry that asks for it has a URI elsewhere', async () => {
+    const plan = elsewhere(`workload: [{ op: list, path: 'file:///m3/d/', ${ASKS} }]`)
+    await expect(plan).rejects.toThrow('multi_endpoint has no effect')
+  })
+
   it('expects a folder on all endpoints once it is prepared through one of them', () => {
     const [validation] = worksOf(`${endpoints}prepare:
   ensure_objects: [{ base_uri: file:///m1/bench/d/, count: 4, use_multi_endpoint: false }]
@@ -102,4 +127,65 @@ it('force_overwrite outside of prepare is ignored', () => {
   const yaml = 'target: null://x/\nforce_overwrite: true\nprepare: { ensure_objects: [{ count: 1 }] }\n'
   expect(worksOf(yaml)[1]).toMatchObject({ forceOverwrite: false })
   expect(notices(parsePlan(yaml))).toEqual(['2:1: force_overwrite is ignored: use prepare.force_overwrite'])
+})
+
+describe('op_timeout_secs', () => {
+  const planWith = (keys: string) => `${keys}
+target: null://x/
+prepare: { ensure_objects: [{ count: 1 }], cleanup: true }
+workload: [{ op: get }]
+`
+
+  it('is op_timeout in every stage', () => {
+    const yaml = planWith('op_timeout_secs: 90')
+    expect(worksOf(yaml)).toMatchObject(Array(4).fill({ opTimeoutMs: 90_000 }))
+    expect(worksOf(yaml)).toEqual(worksOf(planWith('op_timeout: 90s')))
+    expect(notices(parsePlan(yaml))).toEqual([])
+  })
+
+  it('may be null, as if it were missing', () => {
+    expect(worksOf(planWith('op_timeout_secs: null'))).toEqual(worksOf(planWith('')))
+  })
+
+  it('refuses 0, which is a limit of no time in sai3-bench', () => {
+    expect(refusal(planWith('op_timeout_secs: 0')).message).toMatch(/must be at least .*, or remove the key/)
+  })
+
+  it('yields to op_timeout, with a note', () => {
+    const yaml = planWith('op_timeout_secs: 90\nop_timeout: 5s')
+    expect(worksOf(yaml)[2]).toMatchObject({ opTimeoutMs: 5000 })
+    expect(notices(parsePlan(yaml))).toEqual([expect.stringMatching(/^1:1: op_timeout_secs has no effect: op_timeout/)])
+  })
+
+  it.each([
+    ['op_timeout_secs: 90', 'op_timeout=5s', 5000],
+    ['op_timeout: 90s', 'op_timeout_secs=5', 5000],
+    ['op_timeout_secs: 90', 'op_timeout=null', undefined],
+  ])('%s is replaced by --set %s', async (keys, set, opTimeoutMs) => {
+    const plan = await planOfText(planWith(keys), 'p.yaml', [], null, [set])
+    expect(plan.stages[2]?.workFor('a')).toMatchObject({ opTimeoutMs })
+    expect(plan.notices).toEqual([])
+  })
+})
+
+describe('what Paceline lacks is refused with the way to do it', () => {
+  const ENGINES = 'type: engine_replay, op_log: /t.tsv, target: "direct:///kv", engines: 2, op_timeout_secs: 9'
+
+  it.each([
+    `distributed: { stages: [{ name: kv, order: 1, completion: tasks_done, ${ENGINES} }] }`,
+    `distributed: { stages: [{ name: kv, order: 1, config: { ${ENGINES} } }] }`,
+    'stages: [{ type: engine_replay }]',
+  ])('%s', (yaml) => {
+    expect(refusal(yaml).problems.map(({ message }) => message)).toEqual([
+      expect.stringMatching(/not "engine_replay"; use "type: replay" .* See "KV caches"/),
+    ])
+  })
+
+  it.each([
+    ['replay: { max_pending: 5 }', 'unknown key "replay"; use a stage with "type: replay"'],
+    ['max_pending: 5', 'use "paceline replay LOG"'],
+    ['max_concurrent: 5', 'use "concurrency"'],
+  ])('the settings of a replay: %s', (yaml, advice) => {
+    expect(refusal(yaml).message).toContain(advice)
+  })
 })

@@ -5,7 +5,7 @@ import { nearestWord } from '../../shared/nearest.ts'
 import { listSchemes, schemeOf, serviceOf } from '../../shared/schemes.ts'
 import { isRemote, uriFault } from '../../shared/uri.ts'
 import type { DirectUnits } from '../../work/paths.ts'
-import { execute } from '../kinds/mod.ts'
+import { execute, kinds } from '../kinds/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
 import { withValueAt } from '../language/plain-values.ts'
 import { hasRange } from '../language/ranges.ts'
@@ -132,6 +132,9 @@ function unknownKey(source: PlanSource, path: Path, key: string): string {
 }
 
 function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Path): string {
+  // barrier_sync has such a key too, but at the top of a plan it means the work.
+  if (path.length === 0 && Object.hasOwn(kinds, key)) return `use a stage with "type: ${key}"`
+
   const places = placesBelow(schema, value, key).map((place) => `"${pathText([...path, ...place])}"`)
   if (places.length > 0) return `it belongs in ${places.join(' or ')}`
   const known = path.includes('expect')

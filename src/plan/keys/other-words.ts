@@ -1,4 +1,4 @@
-/** Leads from the words of fio, warp, elbencho and COSBench to the keys and values of a plan. */
+/** Leads from the words of fio, warp, elbencho, COSBench and sai3-bench to the keys and values of a plan. */
 
 import { kinds, stageTypes } from '../kinds/mod.ts'
 import type { Path } from '../language/schema-walk.ts'
@@ -7,7 +7,7 @@ import type { Path } from '../language/schema-walk.ts'
 const advice: Readonly<Record<string, string>> = {
   '"io_rate", in operations per second and agent': 'rate rate_iops iops rps rps_limit thinktime',
   '"io_rate" in bytes per second and agent, such as 200MiB/s': 'limitread limitwrite bandwidth bwlimit',
-  '"concurrency", the operations in progress on each agent': 'concurrent workers lanes queue_depth qd',
+  '"concurrency", the operations in progress on each agent': 'concurrent max_concurrent workers lanes queue_depth qd',
   '"concurrency", or "depth" in a stage of blocks': 'iodepth',
   '"jobs" in a stage of blocks, or else "concurrency"': 'numjobs jobs',
   '"duration"': 'runtime time_based timelimit time',
@@ -48,6 +48,8 @@ const advice: Readonly<Record<string, string>> = {
   'AWS_REGION in the environment, or --env-file': 'region s3region',
   'an --endpoint that starts with https://': 'tls ssl',
   'a stage with type: fio': 'ioengine',
+  '"paceline replay LOG", or a stage with type: replay: neither needs the replay settings of sai3-bench':
+    'lag_threshold recovery_threshold max_flaps_per_minute drain_timeout max_pending',
   '"barrier: majority", or all_or_nothing or best_effort': 'barrier_policy barrier_type barriers quorum',
 }
 
@@ -70,7 +72,10 @@ const valueAdvice: Readonly<Record<string, Readonly<Record<string, string>>>> = 
     '"create_bucket: true" at the top of the plan': 'init',
     '"type: cleanup"': 'dispose',
     '"type: execute" with a "workload"': 'main read write get put mixed',
+    '"type: replay" with a trace as its "log": Paceline has no engine replay. See "KV caches" in docs/guide/tenants-and-ai.md':
+      'engine_replay',
   },
+  op_timeout_secs: { 'a longer time, or remove the key to limit only the time without progress': '0' },
 }
 
 function adviceIn(table: Readonly<Record<string, string>>, word: string): string | undefined {
@@ -79,7 +84,7 @@ function adviceIn(table: Readonly<Record<string, string>>, word: string): string
   return ours && `use ${ours}`
 }
 
-/** Returns advice for a key that fio, warp, elbencho or COSBench has, such as `use "duration"` for runtime. Undefined for any other key. */
+/** Returns advice for a key that another benchmark has, such as `use "duration"` for runtime. Undefined for any other key. */
 export function hintForWord(key: string): string | undefined {
   return adviceIn(advice, key)
 }

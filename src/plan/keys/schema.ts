@@ -229,6 +229,7 @@ export const planSchema = z.strictObject({
     .describe(
       'A measured operation that takes longer counts as an error. By default, an operation only times out after 60 s without progress. This key also affects the timeouts of prepare, cleanup and other stages; see load.md#timeouts.',
     ),
+  op_timeout_secs: duration({ min: 1 }).optional().describe('Another name of op_timeout, for sai3-bench plans.'),
   error_handling: errorHandling.prefault({}).describe('How to handle failed operations of a workload.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),
   op_log: flag().prefault(false).describe('Log every operation to agents/<name>/op_log.tsv.zst in the result folder.'),

@@ -22,6 +22,7 @@ const NAMES_MAX = 12
 const SIZES = ['size_spec', 'size_distribution', 'object_size', 'size']
 export const SIZE_BOUNDS: readonly unknown[] = ['min_size', 'max_size']
 const TIMEOUTS = ['default_agent_barrier_timeout', 'agent_barrier_timeout', 'timeout_seconds']
+const OP_TIMEOUTS = ['op_timeout', 'op_timeout_secs']
 const POLICIES = ['type', 'policy']
 const DURATIONS = ['max_duration', 'duration']
 
@@ -153,6 +154,7 @@ export function spellingsOf(plan: unknown, path: Path): Path[] {
 function wordsFor(plan: unknown, above: Path, key: string): readonly string[] {
   if (SIZES.includes(key)) return [...SIZES, ...SIZE_BOUNDS.map(String)]
   if (TIMEOUTS.includes(key)) return TIMEOUTS
+  if (OP_TIMEOUTS.includes(key)) return OP_TIMEOUTS
   if (POLICIES.includes(key)) return POLICIES
   // In stages without a count of tasks, max_duration extends the duration.
   if (DURATIONS.includes(key) && keysAt(plan, above).all.includes('expected_tasks')) return DURATIONS

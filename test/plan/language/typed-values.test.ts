@@ -17,8 +17,8 @@ const KEYS: Readonly<Record<Kind, string>> = {
     size_spec std_dev`,
   duration: `
     agent_barrier_timeout agent_ready_timeout at backoff_duration compute default_agent_barrier_timeout default_heartbeat_interval
-    default_query_timeout default_straggler_grace duration every heartbeat_interval interval max_duration op_timeout post_prepare_delay
-    query_timeout rejoin round settle straggler_grace timeout timeout_seconds timeout_secs warmup_period
+    default_query_timeout default_straggler_grace duration every heartbeat_interval interval max_duration op_timeout op_timeout_secs
+    post_prepare_delay query_timeout rejoin round settle straggler_grace timeout timeout_seconds timeout_secs warmup_period
     checkpoint_* first_byte_* max_* mean_* p50_* p90_* p95_* p99_* p999_* pause_* prefix_load_* recovery_* stale_* took_*`,
   number: `
     accelerators at_most batch batch_size cache_blocks compress_factor concurrency concurrency_override copies count dedup_factor

@@ -16,6 +16,7 @@ const REFUSED: Readonly<Record<string, Refusal>> = {
   gtod_reduce: { why: NO_LATENCIES, unless: ['0'] },
   disable_lat: { why: NO_LATENCIES, unless: ['0'] },
   unified_rw_reporting: { why: 'reads and writes are reported separately; remove it', unless: ['0', 'none'] },
+  ramp_size: { why: "Paceline can't tell when such a ramp ends on each host; use ramp_time", unless: ['0'] },
   exec_prerun: { why: OWN_START },
   client: { why: ONE_CONTROLLER },
   server: { why: ONE_CONTROLLER },

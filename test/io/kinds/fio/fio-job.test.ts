@@ -101,6 +101,7 @@ wait_for_previous=0
     ['gtod_reduce=1', 'gtod_reduce=1 is not supported: without it there are no latencies'],
     ['disable_lat', 'disable_lat is not supported'],
     ['unified_rw_reporting=mixed', 'unified_rw_reporting=mixed is not supported'],
+    ['ramp_size=1g', "ramp_size=1g is not supported: Paceline can't tell when such a ramp ends"],
     ['exec_prerun=/bin/true', 'exec_prerun=/bin/true is not supported: Paceline uses it'],
     ['include other.fio', 'include is not supported: other hosts do not have that file'],
     ['daemonize=x', 'daemonize=x is not supported'],
