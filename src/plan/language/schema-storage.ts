@@ -63,7 +63,7 @@ const content = {
 }
 
 const useMultiEndpoint =
-  'Set false to ignore multi_endpoint for these objects. By default, requests use all endpoints if the target URI starts with one of them.'
+  'Set false to ignore multi_endpoint for these objects. By default, requests use all endpoints if the target URI starts with one of them. With true, a relative path uses them whatever the target is.'
 
 const objects = z.strictObject({
   base_uri: path()
