@@ -177,7 +177,7 @@ describe('what Paceline lacks is refused with the way to do it', () => {
     'stages: [{ type: engine_replay }]',
   ])('%s', (yaml) => {
     expect(refusal(yaml).problems.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/not "engine_replay"; use "type: replay" .* See "KV caches"/),
+      expect.stringMatching(/not "engine_replay"; use "type: replay" .* KV cache .* See "Engine replays"/),
     ])
   })
 

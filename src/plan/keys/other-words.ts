@@ -1,6 +1,6 @@
 /** Leads from the words of fio, warp, elbencho, COSBench and sai3-bench to the keys and values of a plan. */
 
-import { kinds, stageTypes } from '../kinds/mod.ts'
+import { kinds, STAGE_FOR_TRACES, stageTypes } from '../kinds/mod.ts'
 import type { Path } from '../language/schema-walk.ts'
 
 /** What to write, and the words that other tools have for it. */
@@ -72,8 +72,7 @@ const valueAdvice: Readonly<Record<string, Readonly<Record<string, string>>>> = 
     '"create_bucket: true" at the top of the plan': 'init',
     '"type: cleanup"': 'dispose',
     '"type: execute" with a "workload"': 'main read write get put mixed',
-    '"type: replay" with a trace as its "log": Paceline has no engine replay. See "KV caches" in docs/guide/tenants-and-ai.md':
-      'engine_replay',
+    [STAGE_FOR_TRACES]: 'engine_replay',
   },
   op_timeout_secs: { 'a longer time, or remove the key to limit only the time without progress': '0' },
 }

@@ -49,7 +49,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   {
     reason: 'They have no effect on healthy storage that answers at once.',
     keys: {
-      plan: 'check_puts optional timeout_secs op_timeout error_handling',
+      plan: 'check_puts optional timeout_secs op_timeout op_timeout_secs error_handling',
       stage: 'optional timeout_secs',
       'plan.prepare': 'post_prepare_delay',
       prepare: 'post_prepare_delay',

@@ -10,6 +10,10 @@ import { isStored, opIn, placesText, urisOf } from '../work.ts'
 
 const cacheBlocksMax = 1_000_000_000
 
+/** What to write in place of sai3-bench's stage for such traces. */
+export const STAGE_FOR_TRACES =
+  '"type: replay" with the trace of a KV cache as its "log". See "Engine replays" in docs/guide/other-tools.md'
+
 const { expect, ...replayKeys } = replay.keys
 
 export const replayWithTraces = stageKind({
