@@ -1,6 +1,13 @@
 /** Finds out how this host runs a plan, and creates its engine. It changes nothing on the storage. */
 
-import { allowPlan, createEngine, type EngineOptions, sizeOfObject, untilAnswering } from '../io/mod.ts'
+import {
+  allowPlan,
+  checkInterfacesAhead,
+  createEngine,
+  type EngineOptions,
+  sizeOfObject,
+  untilAnswering,
+} from '../io/mod.ts'
 import { formerObjectsOf, type Plan } from '../plan/mod.ts'
 import { attemptsBefore, firstSequenceOf } from '../results/mod.ts'
 import { IoError } from '../shared/io-errors.ts'
@@ -51,6 +58,7 @@ export async function openPlan(agreed: Plan, opening: Opening): Promise<OpenPlan
   const containment = await containmentFor(agreed, opening, answerMs)
   const isFirstTry = !isReturned && attemptsBefore(start.spec).length === 0
   if (isFirstTry) await refuseFormerObjects(agreed, agent, { containment, endpoint }, answerMs)
+  if (!isReturned) await checkInterfacesAhead(works, { containment, endpoint }, answerMs)
   const units = await findDirectUnits(agreed, agent, containment, answerMs)
   const plan = planWithUnits(agreed, units)
   const parts = new OwnParts(plan, opening)

@@ -207,7 +207,9 @@ export const agentSchema = z.object({
     ),
   network: networkSchema
     .optional()
-    .describe('the [network interface](../guide/limit.md#links) that led to the storage'),
+    .describe(
+      'the [network interface](../guide/limit.md#links) that led to the storage; for several, their total, and each one in `links`',
+    ),
   nfs: nfsSchema
     .optional()
     .describe('the number of NFS requests and retransmissions, and their total queue and round-trip times'),

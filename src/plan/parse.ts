@@ -11,6 +11,7 @@ import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
 import { checkCuts } from './cuts.ts'
 import { storedPlan } from './inherited.ts'
+import { checkInterfacesUsed } from './interfaces.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent, withRootsAlike } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
@@ -83,6 +84,7 @@ export function parsePlan(
   if (source.problems.length === 0) checkSkews(source, context, stages, schedule)
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)
+  if (implied !== 'cleanup') checkInterfacesUsed(source, written, stages, schedule)
   noteEqualShifts(source, context, stages, schedule)
   checkCuts(source, context, stages, schedule)
   const verifies = mustVerify(context, stages, all)
@@ -247,6 +249,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, directUnits: Direct
     durationMs: written.duration,
     concurrency: written.concurrency,
     threads: written.threads ?? null,
+    interfaces: written.interfaces ?? null,
     warmupMs: written.warmup_period,
     endpointsShared: distributed.shared_filesystem === true,
     settings: {
@@ -315,7 +318,7 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
     source.refuse(['distributed', 'agents'], what)
   }
   return written.map((agent, at) => {
-    const { id, target_override, concurrency_override, threads, accelerators, multi_endpoint, env } = agent
+    const { id, target_override, concurrency_override, threads, accelerators, interfaces, multi_endpoint, env } = agent
     if (id !== undefined && seen.has(id))
       source.problem(['distributed', 'agents', at, 'id'], `: "${id}" is already the id of another agent`)
     const own = {
@@ -323,6 +326,7 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
       concurrency: concurrency_override ?? null,
       threads: threads ?? null,
       ...(accelerators === undefined ? {} : { accelerators }),
+      ...(interfaces === undefined ? {} : { interfaces }),
       endpoints: multi_endpoint?.endpoints ?? null,
       endpointStrategy: multi_endpoint?.strategy ?? null,
     }

@@ -26,6 +26,7 @@ import { findingsOf, statementsOf } from './finding/findings.ts'
 import { shownFindings } from './finding/words.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
+import { interfacesTable } from './interfaces-table.ts'
 import { besideTable } from './load/beside.ts'
 import type { Overview, ShownMachines, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
@@ -96,6 +97,7 @@ export function overviewOf(summary: RunSummary, isLive = false, machines?: Shown
       interruptedTable(summary),
       actionsTable(ran),
       endpointsTable(chosen),
+      interfacesTable(chosen),
       firstByteTable(chosen),
     ].filter(({ rows }) => rows.length > 0),
     incomplete: troubled.map((stage) => incompleteLine(stage, summary.agents.length)),

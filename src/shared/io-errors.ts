@@ -7,6 +7,7 @@ export const IO_ERROR_CODES = {
   NOT_ALLOWED: 'the operator of this node did not allow this place, or commands',
   BAD_URI: 'the URI is invalid, or its scheme is not supported',
   BAD_WORK: 'the work of a stage contradicts itself',
+  BAD_INTERFACE: 'a network interface of the plan is missing or down, or its traffic would take another one',
   BAD_JOB: 'a fio job cannot be read, or uses an option that cannot work on several hosts',
   BAD_LOG: 'an operation log cannot be read, or has nothing to repeat',
   NO_OBJECTS: 'a pattern matched no object',

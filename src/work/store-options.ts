@@ -43,6 +43,12 @@ export interface OnStores {
   readonly threads?: number
 }
 
+/** A part of the works that move the data of a run: prepares and workloads. A cleanup must succeed even if an interface has failed. */
+export interface OnInterfaces {
+  /** The network interfaces over which its connections are spread. Default: the one that the routes choose. */
+  readonly interfaces?: readonly string[]
+}
+
 /**
  * Returns the names of the `~/.aws` profiles for a URI: those of the nearest folder above it in `options.owners`, and otherwise the plan's.
  * Undefined means the agent's usual credentials.

@@ -16,7 +16,7 @@ import type { Row } from './results/rows.ts'
 import type { DraftOf, EditionOf } from './results/so-far.ts'
 import type { Outage, Pause, Stall } from './results/spans.ts'
 import type { Safeguards } from './safeguards.ts'
-import type { OnStores, OpOptions } from './store-options.ts'
+import type { OnInterfaces, OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
 export type { FioWork } from './kinds/table.ts'
@@ -241,7 +241,7 @@ export interface ValidationWork extends TimeLimits, OnStores {
   readonly isAlone?: boolean
 }
 
-export interface PrepareWork extends TimeLimits, OnStores {
+export interface PrepareWork extends TimeLimits, OnStores, OnInterfaces {
   readonly type: 'prepare'
   readonly objects: readonly ObjectSet[]
   readonly trees: readonly TreeSpec[]
@@ -275,7 +275,7 @@ export interface LoggedOps {
   readonly directUnit?: number
 }
 
-export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
+export interface ExecuteWork extends TimeLimits, KindWork, OnStores, OnInterfaces {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number

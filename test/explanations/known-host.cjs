@@ -30,9 +30,10 @@ const FILES = {
 }
 
 if (linkMbps !== undefined) {
-  FILES['/sys/class/net/eth0/speed'] = () => `${linkMbps}\n`
+  for (const card of ['eth0', 'eth1']) FILES[`/sys/class/net/${card}/speed`] = () => `${linkMbps}\n`
   const list = fs.readdirSync
-  fs.readdirSync = (folder, ...rest) => (folder === '/sys/devices/virtual/net/eth0' ? [] : list(folder, ...rest))
+  fs.readdirSync = (folder, ...rest) =>
+    /^\/sys\/devices\/virtual\/net\/eth[01]$/.test(folder) ? [] : list(folder, ...rest)
 }
 
 // The agent itself keeps the CPUs busy, and no other program.

@@ -38,7 +38,7 @@ export interface KnownHost {
   readonly quota?: number
   /** Each request occupies its thread for this long. */
   readonly requestMs?: number
-  /** Its eth0 is a card with this speed. */
+  /** Its eth0 and eth1 are cards with this speed. */
   readonly linkMbps?: number
 }
 

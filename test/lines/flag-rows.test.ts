@@ -21,6 +21,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   N: '7',
   'N,...': '2,8',
   NAME: 'name',
+  'NAME,...': 'eth0,eth1',
   PATH: '/mnt/a',
   PORT: '4002',
   'RATE,...': '200MiB/s,1GiB/s',

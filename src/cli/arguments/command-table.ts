@@ -22,6 +22,7 @@ import {
   hostRules,
   hosts,
   insecure,
+  interfaces,
   json,
   killing,
   killRules,
@@ -136,6 +137,9 @@ export const run = command({
     allow: allowOnly,
     allowExec: toggle('not needed: "paceline run" always allows the plan\'s commands'),
     endpoint,
+    interfaces: interfaces({
+      excludes: [{ flag: 'attach' }, { flag: 'resume', advice: 'The folder has the plan, with its interfaces' }],
+    }),
     ...launching,
   },
   rules: [
@@ -208,6 +212,7 @@ const replay = command({
     envFile,
     allow: allowOnly,
     endpoint,
+    interfaces: interfaces(),
     set: settings(
       'set a limit, as in --set expect.copies_above=9 or --set expect.p99_below=5ms, or a key for all requests to object storage; may be repeated',
     ),

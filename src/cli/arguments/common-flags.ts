@@ -1,6 +1,7 @@
 /** `command` declares a command. The rest are the flags, rules and notes that several commands share. */
 
 import { z } from 'zod'
+import { faultOfInterfaces } from '../../plan/language/interface-names.ts'
 import { settingText } from '../../plan/language/set-flag.ts'
 import { FAULT_KINDS } from '../../shared/deeds.ts'
 import { parseDuration, sizeText } from '../../shared/quantities.ts'
@@ -138,6 +139,21 @@ export const endpoint = optional(
   url,
   'server for s3://, az:// and gs:// targets (default: from the environment and ~/.aws)',
 )
+const interfaceNames = z
+  .string()
+  .transform((list): readonly string[] => list.split(',').map((name) => name.trim()))
+  .superRefine((names, context) => {
+    const message = faultOfInterfaces(names)
+    if (message !== null) context.addIssue({ code: 'custom', message })
+  })
+/** Declares `--interfaces`, with the traits that only one command needs. */
+export const interfaces = (traits: Traits = {}) =>
+  optional(
+    'NAME,...',
+    interfaceNames,
+    'spread the connections to object storage over these network interfaces of each host, such as eth0,eth1 (default: the one that the routes choose)',
+    { planKeys: [{ key: 'interfaces' }], ...traits },
+  )
 export const insecure = toggle(
   'skip the TLS certificate check of object storage, such as for a self-signed certificate. Requests can then be intercepted, and the results carry a warning',
 )

@@ -20,7 +20,7 @@ const GROUPS: { readonly [Title in GroupTitle]?: readonly (Key | `${Command['nam
   Traces: ['cacheBlocks', 'replay.blockSize'],
   'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],
   'Finding peers': ['peer', 'listen', 'wait', 'noMdns', 'noRendezvous'],
-  Storage: ['endpoint', 'envFile', 'vmIdentity', 'set', 'allow', 'buffered', 'insecure', 'proxy'],
+  Storage: ['endpoint', 'interfaces', 'envFile', 'vmIdentity', 'set', 'allow', 'buffered', 'insecure', 'proxy'],
   Results: ['label', 'out', 'interval', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
   'Live view': ['http', 'httpTokenFile', 'linger', 'metrics'],
   'Other hosts': ['hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],

@@ -9,6 +9,7 @@ import {
   exitCodes,
   hostRules,
   hosts,
+  interfaces,
   killing,
   killRules,
   launching,
@@ -292,6 +293,7 @@ const options = {
     endpoints,
     'server of object storage, or several S3 gateways as in http://gw[1-4]:9000 (default: from the environment and ~/.aws)',
   ),
+  interfaces: interfaces({ decides: 'measurement' }),
   ...killing,
   ...launching,
 }

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { PROMISES } from '../../work/kinds/table.ts'
-import { allow, command, exitCodes, hostRules, lingerAlone, placing } from './common-flags.ts'
+import { allow, command, exitCodes, hostRules, interfaces, lingerAlone, placing } from './common-flags.ts'
 import { count, duration, flag, optional, path, place, repeatable, size, toggle } from './flags.ts'
 
 const runTime = duration.refine((ms) => ms >= 1000 && ms <= 86_400_000, 'must be between 1s and 24h')
@@ -53,6 +53,7 @@ export const profile = command({
     ),
     buffered: toggle('use buffered I/O, as with file://. Writes are synced, and the cache is dropped before reads'),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
+    interfaces: interfaces(),
     ...placing('number of local agents (default: 1) or pods (default: 3)'),
   },
   rules: [lingerAlone, ...hostRules([])],
@@ -121,6 +122,7 @@ export const diagnose = command({
       'size of the large reads and writes (default: 1MiB)',
     ),
     concurrency: flag('N', count(1024).prefault('16'), 'queue depth of each agent (default: 16)'),
+    interfaces: interfaces(),
     ...placing('number of local agents or pods (default: 3)'),
   },
   rules: [lingerAlone, ...hostRules([])],

@@ -22,7 +22,7 @@ export const PLAN_KEYS = [
     stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs before during
     multi_endpoint verify part_size part_concurrency versioning dynamic_put_pool op_timeout error_handling perf_log
     op_log op_log_path skip distributed answer versioned_tasks huge_pages max_size jobs depth files_per_job
-    only_own_files check_puts op_timeout_secs`),
+    only_own_files check_puts interfaces op_timeout_secs`),
 ]
 
 /** Of workload entries. */

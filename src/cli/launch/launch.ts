@@ -11,6 +11,7 @@ import {
   requestSettingsOf,
   skippedTypes,
   withBeforeEach,
+  withInterfaces,
 } from '../../plan/mod.ts'
 import type { Origin } from '../../results/mod.ts'
 import { firstFaultIn, hasFaults } from '../../shared/deeds.ts'
@@ -76,9 +77,12 @@ async function readPlanOf(command: Options<'run'>, { text, file = NO_FILE }: Lau
   return await readPlanFile(command.plan, skipped, null, command.set)
 }
 
-/** The cleanup of a run may have that run's flags. It measures nothing, so it has no use for `--before-each`. */
-function withFlags(plan: Plan, { beforeEach, cleanupRun }: Options<'run'>): Plan {
-  return beforeEach === null || cleanupRun !== null ? plan : withBeforeEach(plan, beforeEach)
+/** The cleanup of a run may have that run's flags. It measures nothing, so it has no use for `--before-each` and `--interfaces`. */
+function withFlags(plan: Plan, { beforeEach, interfaces, cleanupRun }: Options<'run'>): Plan {
+  if (cleanupRun !== null) return plan
+
+  const spread = interfaces === null ? plan : withInterfaces(plan, interfaces)
+  return beforeEach === null ? spread : withBeforeEach(spread, beforeEach)
 }
 
 /** Throws a usage error for flags that don't fit the way the agents are started: `--kill` under srun, or `--port` for local agents. */

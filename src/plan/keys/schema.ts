@@ -8,7 +8,7 @@ import { barrierLimits } from '../../barrier/mod.ts'
 import { MAKERS } from '../../criteria/mod.ts'
 import { plainName } from '../../shared/names.ts'
 import { acceleratorsMax, agentsMax, environment, execute, hybrid, stageTypes, threads } from '../kinds/mod.ts'
-import { storeKeys } from '../language/object-storage.ts'
+import { interfaceNames, storeKeys } from '../language/object-storage.ts'
 import { safeguardKeys } from '../language/safeguards.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../language/schema-storage.ts'
 import {
@@ -34,6 +34,7 @@ const agent = z.strictObject({
     .optional()
     .describe('Number of GPUs that this agent simulates, in every stage and step that sets "pace".'),
   multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
+  interfaces: interfaceNames.optional().describe("Network interfaces for this agent, in place of the plan's."),
   address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
   listen_port: ignored('use --listen when you start the node'),
   env: environment.describe(
@@ -205,6 +206,11 @@ export const planSchema = z.strictObject({
   multi_endpoint: multiEndpoint
     .optional()
     .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),
+  interfaces: interfaceNames
+    .optional()
+    .describe(
+      'Object storage: network interfaces, such as [eth0, eth1], over which each agent spreads the connections of workloads and prepares. Default: the one that the routes choose.',
+    ),
   verify: flag().prefault(false).describe('Check that reads return the data that was written.'),
   checksum: oneOf(['crc32', 'md5', 'none'])
     .optional()

@@ -105,6 +105,8 @@ export interface PlanContext extends PlacesContext {
   readonly concurrency: number
   /** Null: each agent chooses. */
   readonly threads: number | null
+  /** Null: the routes choose. */
+  readonly interfaces: readonly string[] | null
   readonly warmupMs: number
   /** The same for all workloads. */
   readonly settings: Pick<

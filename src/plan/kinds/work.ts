@@ -40,6 +40,12 @@ export function threadsOf({ steps, place, plan }: Scene, own?: number): Pick<Exe
   return threads === null ? {} : { threads }
 }
 
+/** Returns the field `interfaces` of a work: the agent's own, else the plan's. Empty if neither sets it. */
+export function chosenInterfaces({ place, plan }: Scene): Pick<ExecuteWork, 'interfaces'> {
+  const interfaces = place.interfaces ?? plan.interfaces
+  return interfaces === null ? {} : { interfaces }
+}
+
 /** Describes the queue depth of a work: "16 lanes per agent", or "16 lanes on 4 threads per agent" if the plan sets the threads. */
 export function lanesText(work: LaneWork): string {
   const { threads } = work
@@ -157,6 +163,7 @@ export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: n
     ops: opsOf(on, ops),
     concurrency,
     ...threadsOf(on, threads),
+    ...chosenInterfaces(on),
     durationMs: null,
     warmupMs: 0,
     opsMax: null,

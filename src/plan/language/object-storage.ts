@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { type Feature, listSchemes, type ServiceTraits, schemesWith, serviceOf } from '../../shared/schemes.ts'
 import type { OpOptions, StoreOptions } from '../../work/store-options.ts'
+import { faultOfInterfaces } from './interface-names.ts'
 import { count, flag, oneOf, size, text } from './schema-values.ts'
 import type { Path } from './schema-walk.ts'
 import type { PlanSource } from './source.ts'
@@ -62,6 +63,15 @@ export const profiles = z
   })
   .min(1, 'must have at least 1 profile')
   .max(1000, 'has more than 1000 profiles')
+
+export const interfaceNames = z
+  .array(text('the name of a network interface'), {
+    error: 'must be a list of network interfaces, such as [eth0, eth1]',
+  })
+  .superRefine((names, context) => {
+    const message = faultOfInterfaces(names)
+    if (message !== null) context.addIssue({ code: 'custom', message })
+  })
 
 export const storeKeys = {
   ...requestKeys,

@@ -7,6 +7,7 @@ export interface AgentOverride {
   readonly concurrency: number | null
   readonly threads?: number | null
   readonly accelerators?: number
+  readonly interfaces?: readonly string[]
   readonly endpoints: readonly string[] | null
   readonly endpointStrategy: 'round_robin' | 'least_connections' | null
   /** For commands. */
@@ -34,6 +35,7 @@ export interface AgentPlace extends Place, Pick<PlacesContext, 'endpointStrategy
   readonly name: string
   readonly concurrency: number | null
   readonly threads: number | null
+  readonly interfaces: readonly string[] | null
   /** Variables of this agent for commands. */
   readonly env: Readonly<Record<string, string>>
   readonly members: Places
@@ -72,6 +74,7 @@ export class Places {
       endpointStrategy: own?.endpointStrategy ?? endpointStrategy,
       concurrency: own?.concurrency ?? null,
       threads: own?.threads ?? null,
+      interfaces: own?.interfaces ?? null,
       env: own?.env ?? {},
       members: this,
     }

@@ -178,6 +178,7 @@ function findingsOfLinks(fullLinks: readonly FullLink[], { together }: Trial, bl
     reason: 'LINK_FULL',
     agents: links.flatMap(({ samples }) => samples.map(({ name }) => name)),
     own: medianSpeed(links.map(({ samples }) => totalSpeed(samples))),
+    link: links[0].network,
     sample: links[0].samples[0],
   }))
 }

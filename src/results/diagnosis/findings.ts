@@ -1,6 +1,7 @@
 /** What a diagnosis can find, as data. Pure. */
 
 import { type Bottleneck, type BottleneckCode, type Doubt, rowOf } from '../../criteria/mod.ts'
+import type { LinkUse } from '../../work/results/evidence.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import type { Speed } from './trials.ts'
 
@@ -35,6 +36,8 @@ export interface Diagnosed {
   readonly share?: number
   /** The most frequent error. */
   readonly error?: string | undefined
+  /** The interfaces that were full. */
+  readonly link?: LinkUse | undefined
   /** Has the evidence of the first agent. */
   readonly sample?: HostSample | undefined
 }

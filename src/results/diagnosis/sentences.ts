@@ -13,7 +13,8 @@ export function speedText(load: LoadName | undefined, { rate, mibPerSecond }: Sp
 /** Returns an entry of `bottlenecks`, whose text says what was found and what to try next. Its figures are those of the first load. */
 export function entryOf(finding: Diagnosed, loads: LoadName[]): Bottleneck {
   const { reason, agents = [], endpoints = [], own, usual, factor = 1, hosts, share = 0, error, sign } = finding
-  const { network, room } = finding.sample?.agent ?? {}
+  const { room } = finding.sample?.agent ?? {}
+  const network = finding.link ?? finding.sample?.agent.network
   const digits = factor < 9.95 ? 1 : 0
   const words = loads.map((load) => load.replace('-', ' '))
 

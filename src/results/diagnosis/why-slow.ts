@@ -45,6 +45,7 @@ function findingOfHost(host: JudgedHost, setting: Setting): Diagnosed | null {
     usual: medianSpeed(peers),
     isInCompany: !isOwnTurn,
     share: lossOf(sample.agent.network),
+    link: setting.fullLinks.find(({ samples }) => samples.includes(sample))?.network,
     sample,
   }
 }

@@ -322,7 +322,7 @@ function agentOf(
     ...(result.room && { room: result.room }),
     ...(result.touches && { touches: [...result.touches] }),
     ...(result.reach && { reach: cacheEvidenceSchema.parse(result.reach) }),
-    ...(result.network && { network: result.network }),
+    ...(result.network && { network: networkOf(result.network) }),
     ...(result.nfs && { nfs: result.nfs }),
     ...(result.hadHugePages && { hadHugePages: true }),
     ...(result.tls && { tls: [...result.tls] }),
@@ -333,6 +333,10 @@ function agentOf(
     warmup: { ...result.warmup },
     ...measuredOf(result),
   }
+}
+
+function networkOf({ links, ...total }: NonNullable<StageResult['network']>) {
+  return { ...total, ...(links && { links: [...links] }) }
 }
 
 /** Returns the fields of an agent's row that say how it measured, and what it had done when its first and its last lane ended. */

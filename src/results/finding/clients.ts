@@ -2,6 +2,7 @@
 
 import { bottleneckOf, type Cause, resultOf, type StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { linksOf, shareOfLink } from '../../work/results/evidence.ts'
 import { roomCausesOf } from '../checks/client-had-room.ts'
 import { mayBeCachedNames, memoryCauses } from '../checks/reached-storage.ts'
 import type { Step } from './types.ts'
@@ -99,10 +100,9 @@ export function hadClearRoom({ results }: Step): boolean {
 }
 
 function isNearlyFull({ room, network, seconds }: StageSummary['agents'][number]): boolean {
-  const bits = 8 * Math.max(network?.receivedBytes ?? 0, network?.sentBytes ?? 0)
-  const link = network?.speedMbps ? bits / seconds / (1e6 * network.speedMbps) : 0
+  const shares = linksOf(network).map((link) => shareOfLink(link, seconds) ?? 0)
   // A virtual link that carries much more than its speed has no such limit.
-  return (room?.busy ?? 0) >= NEARLY_FULL || (link >= NEARLY_FULL && link <= 1 / NEARLY_FULL)
+  return (room?.busy ?? 0) >= NEARLY_FULL || shares.some((share) => share >= NEARLY_FULL && share <= 1 / NEARLY_FULL)
 }
 
 /** Returns the causes with these codes, if at least half of the step's runs have one. Its figures are the median of its runs. */

@@ -4,7 +4,7 @@
  */
 
 import { sum } from '../../shared/numbers.ts'
-import { distinctTls } from '../../work/results/evidence.ts'
+import { distinctTls, linksOf, type NetworkUse } from '../../work/results/evidence.ts'
 import type { Measuring } from '../../work/results/result-schema.ts'
 import { joinSamples, type PerfSample } from '../../work/results/rows.ts'
 import { addEndpoints, addFirstBytes, mergeStats } from '../../work/results/stats.ts'
@@ -215,16 +215,18 @@ export function evidenceOf(results: readonly StageResult[], longest: StageResult
         results.flatMap((one) => one.nfs ?? []),
       ),
     }),
-    ...(network && {
-      network: {
-        ...withSums(
-          network,
-          results.flatMap((one) => one.network ?? []),
-        ),
-        speedMbps: network.speedMbps,
-      },
-    }),
+    ...(network && { network: networkOf(network, results) }),
   }
+}
+
+/** `network`, with the counters of all these results. */
+function networkOf(network: NetworkUse, results: readonly StageResult[]): NetworkUse {
+  const all = results.flatMap((one) => one.network ?? [])
+  const links = network.links?.map((link) => {
+    const same = all.flatMap(linksOf).filter((one) => one.interface === link.interface)
+    return { ...withSums(link, same), speedMbps: link.speedMbps }
+  })
+  return { ...withSums(network, all), speedMbps: network.speedMbps, ...(links && { links }) }
 }
 
 /** `one`, with the sum of `all` in place of each of its numbers. */

@@ -27,6 +27,11 @@ export function mayRequest(work: LaneWork): boolean {
   return loggedOps == null ? needsRequests(work) : loggedOps.target === null || isRemote(loggedOps.target)
 }
 
+/** Returns the network interfaces that the plan has chosen for a stage. Undefined if there are none, or if it sends no requests. */
+export function interfacesOf(work: LaneWork): readonly string[] | undefined {
+  return 'interfaces' in work && mayRequest(work) ? work.interfaces : undefined
+}
+
 /** Returns how many lanes an agent has if it performs all ops of a stage, including the lanes of ops with a rate of their own. */
 export function mostLanes(work: LaneWork): number {
   const lanes = laneGroups(work, null).reduce((sum, group) => sum + group.lanes, 0)

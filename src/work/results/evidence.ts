@@ -1,6 +1,7 @@
 /** What an agent has seen of the conditions of its measurement. The checks `reached_storage` and `client_had_room` judge it. */
 
 import { z } from 'zod'
+import { sum } from '../../shared/numbers.ts'
 import { amount, count, type Data, share, text } from './result-values.ts'
 
 /** From this share of their time, the CPUs or a thread limit the number of operations. */
@@ -67,29 +68,64 @@ export const cacheEvidenceSchema = z.object({
   hollowFile: folder.nullable(),
 })
 
-/** The interface of an agent's connections to the storage. All counters include other programs. Null if the system doesn't say. */
-export const networkSchema = z.object({
-  /** `lo` if the storage is on the agent's own host. */
-  interface: text(100),
-  /** The same for all agents that share this interface, and so its counters. */
-  id: text(200),
+/** An agent has figures for up to this many network interfaces. */
+export const INTERFACES_MAX = 32
+
+/** A network interface. All counters are the kernel's, and include other programs. Null if the system doesn't say. */
+const linkSchema = z.object({
+  /** `lo` if the storage is on the agent's own host. Several together have a name such as `eth0+eth1`. */
+  interface: text(600),
   /** Only a ceiling: a virtual or a shaped link may carry much less. */
   speedMbps: amount.nullable(),
   receivedBytes: count.nullable(),
   sentBytes: count.nullable(),
   receivedPackets: count.nullable(),
   sentPackets: count.nullable(),
+  /** Packets that the interface dropped or found damaged, in both directions. */
+  dropped: count.nullable(),
+})
+
+/** The interface of an agent's connections to the storage, or the total of several. */
+export const networkSchema = z.object({
+  ...linkSchema.shape,
+  /** The same for all agents that share these interfaces, and so their counters. */
+  id: text(700),
   /** TCP segments on all interfaces. With offloading, one sent packet is many of them. Missing up to format 5. */
   receivedSegments: count.nullable().exactOptional(),
   sentSegments: count.nullable().exactOptional(),
   /** TCP segments too. Loss on the way out causes retransmissions; after loss on the way in, segments arrive out of order. */
   retransmitted: count.nullable(),
   outOfOrder: count.nullable(),
-  /** Packets that the interface dropped or found damaged, in both directions. */
-  dropped: count.nullable(),
+  /** Only if the connections use several interfaces: the figures of each. */
+  links: z.array(linkSchema).max(INTERFACES_MAX).exactOptional(),
   /** No connection shows that it leads to the storage. Results only keep it if its traffic matches that of the load. */
   isAssumed: z.literal(true).exactOptional(),
 })
+
+/** Returns each interface of an agent's connections. */
+export function linksOf(network: NetworkUse | undefined): readonly LinkUse[] {
+  return network === undefined ? [] : (network.links ?? [network])
+}
+
+/** Returns the share of its speed that the busier direction of an interface has used in this time. Null if its speed is unknown. */
+export function shareOfLink({ receivedBytes, sentBytes, speedMbps }: LinkUse, seconds: number): number | null {
+  return speedMbps ? (8 * Math.max(receivedBytes ?? 0, sentBytes ?? 0)) / seconds / (1e6 * speedMbps) : null
+}
+
+/** Adds interfaces up. A figure that one of them lacks is unknown. */
+export function joinLinks(links: readonly LinkUse[]): LinkUse {
+  const total = (key: Exclude<keyof LinkUse, 'interface'>): number | null =>
+    links.some((link) => link[key] === null) ? null : sum(links, (link) => link[key] ?? 0)
+  return {
+    interface: links.map((link) => link.interface).join('+'),
+    speedMbps: total('speedMbps'),
+    receivedBytes: total('receivedBytes'),
+    sentBytes: total('sentBytes'),
+    receivedPackets: total('receivedPackets'),
+    sentPackets: total('sentPackets'),
+    dropped: total('dropped'),
+  }
+}
 
 /** Sums over all requests of the mounts: they waited `queueMs` in the client, and `roundTripMs` for the network and the server. */
 export const nfsSchema = z.object({ requests: count, queueMs: amount, roundTripMs: amount, retransmissions: count })
@@ -109,6 +145,7 @@ export function distinctTls(uses: readonly TlsUse[]): TlsUse[] {
 }
 
 export interface TlsUse extends Data<typeof tlsUseSchema> {}
+export interface LinkUse extends Data<typeof linkSchema> {}
 export interface NetworkUse extends Data<typeof networkSchema> {}
 export interface NfsUse extends Data<typeof nfsSchema> {}
 export interface NameRequests extends Data<typeof requestsSchema> {}

@@ -301,7 +301,7 @@ export const resultSchema = z.object({
   mounts: z.array(mountSchema).max(64).exactOptional(),
   /** Missing if the devices of the workload's files are unknown. */
   traffic: traffic.exactOptional(),
-  /** Missing unless the connections to the storage are known, and all use one interface. */
+  /** Missing unless the connections to the storage are known. */
   network: networkSchema.exactOptional(),
   nfs: nfsSchema.exactOptional(),
   /** Only if lanes have connected with TLS, and from format 8. */

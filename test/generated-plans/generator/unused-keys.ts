@@ -75,6 +75,10 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
     keys: { workload: 'neighbour' },
   },
   {
+    reason: 'It needs hosts with several network cards. test/hosts/interfaces.test.ts has it.',
+    keys: { plan: 'interfaces', agents: 'interfaces' },
+  },
+  {
     reason: 'They say how agents are started.',
     keys: { distributed: 'agent_ready_timeout ssh', agents: 'address' },
   },

@@ -430,6 +430,9 @@ function* ofIdleFlags(line: LoadLine, site: Site): Iterable<Fault> {
     const cure = /^[a-z0-9][a-z0-9.-]{2,62}$/.test(line.target) ? { target: `s3://${line.target}` } : { endpoint: null }
     yield { why: '--endpoint needs a target such as s3://bucket', cure }
   }
+  if (line.interfaces !== null && kind !== 'objects') {
+    yield { why: '--interfaces needs object storage: a mount chooses its own connections', cure: { interfaces: null } }
+  }
   if (sync && kind === 'objects') {
     yield { why: '--sync has no effect: object storage answers a put when the object is safe', cure: { sync: false } }
   }

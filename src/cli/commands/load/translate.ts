@@ -88,13 +88,14 @@ export function usesStartOfDevice({ phases, size, existing }: LoadLine, { kind }
 
 /** Returns the YAML of a line's plan: a validation, these stages, and a cleanup if the line needs one. `--set` isn't applied yet. */
 export function planOfLine(line: LoadLine, site: Site, stages: readonly TranslatedStage[]): string {
-  const { verify, interval, notShared } = line
+  const { verify, interval, notShared, interfaces } = line
   const { kind, uris, places } = site
 
   const keys = {
     ...(places.length === 1 && !site.hasFullPaths && { target: uris[0] }),
     ...(places.length === 1 && uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
     ...(usesStartOfDevice(line, site) && { max_size: sizeText(USUAL_DEVICE_BYTES) }),
+    ...(interfaces !== null && { interfaces }),
     ...(verify && { verify }),
     ...(interval !== null && { perf_log: { interval: durationText(interval) } }),
     ...(line.kill.length > 0 && { barrier: barrierForKills(line) }),

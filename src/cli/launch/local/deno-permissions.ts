@@ -58,7 +58,7 @@ const ASKED: Readonly<Record<'net' | 'env' | 'sys' | 'run', readonly string[]>> 
     ...['AWS_SHARED_CREDENTIALS_FILE', 'OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],
   ],
   sys: ['hostname', 'uid', 'gid', 'networkInterfaces', 'statfs', 'cpus', 'osRelease', 'systemMemoryInfo', 'loadavg'],
-  run: ['sh', 'fio', 'mkfifo'],
+  run: ['sh', 'fio', 'mkfifo', 'ip'],
 }
 const DETAIL = { net: 'host', env: 'variable', sys: 'kind', run: 'command' } as const
 

@@ -6,6 +6,7 @@ import { isRemote } from '../../../shared/uri.ts'
 import { getsFillers } from '../../../work/lanes/fillers.ts'
 import {
   changedFolders,
+  interfacesOf,
   type LaneWork,
   laneGroups,
   needsQueues,
@@ -15,7 +16,7 @@ import {
 } from '../../../work/lanes/lane-plan.ts'
 import { loadNamesOf } from '../../../work/lanes/stage-loads.ts'
 import { threadsFor } from '../../../work/lanes/thread-count.ts'
-import { patienceOf } from '../../../work/progress.ts'
+import { patienceOf, SILENCE_MS } from '../../../work/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { lanesOf } from '../../lanes/assignments.ts'
@@ -24,6 +25,7 @@ import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
 import { Launched, type LaunchedJob } from '../../lanes/launched.ts'
 import { ringsOf } from '../../lanes/rings.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
+import { sourcesFor } from '../../stores/interfaces.ts'
 import { fuseFoldersOf } from '../../stores/mounted-buckets.ts'
 import { connectionWarnings, RemoteProbe, type RemoteSettings, settingsFor } from '../../stores/remote.ts'
 import { now } from '../../system/clock.ts'
@@ -101,11 +103,14 @@ export class LaneStage {
     if (!needsRequests(work)) return
 
     const settings: RemoteSettings[] = []
-    for (const use of storeUsesOf(work)) {
+    const uses = storeUsesOf(work)
+    for (const use of uses) {
       settings.push(await settingsFor(use.uris, this.runtime, use.options))
       this.warnings.push(...(await connectionWarnings(use.uris, this.runtime, use.options)))
     }
-    this.remote = settings.flat()
+    const names = interfacesOf(work)
+    const sources = names && (await sourcesFor({ names, uses, access: this.runtime, ms: SILENCE_MS }))
+    this.remote = settings.flat().map((one) => ({ ...one, access: { ...one.access, sources } }))
 
     // The plan may have no validation stage.
     const probe = new RemoteProbe(this.runtime, work.store ?? {}, closing)

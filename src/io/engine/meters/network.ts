@@ -1,4 +1,4 @@
-/** Finds the interface that carries a stage's connections to the storage, and counts what it does. It needs no root. */
+/** Finds the interfaces that carry a stage's connections to the storage, and counts what they do. It needs no root. */
 
 import { readdirSync, readlinkSync } from 'node:fs'
 import os from 'node:os'
@@ -6,7 +6,7 @@ import type { FileProtocol } from '../../../shared/file-systems.ts'
 import { orElse } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { columnsByInterface, speedIn, tcpCounter } from '../../../work/machines/proc.ts'
-import type { NetworkUse } from '../../../work/results/evidence.ts'
+import { INTERFACES_MAX, joinLinks, type LinkUse, type NetworkUse } from '../../../work/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { readTextOrEmpty } from '../../system/cpu.ts'
@@ -29,9 +29,9 @@ const BUSY_BYTES_MIN = 2 ** 20
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
 /**
- * Reads the host's network counters, and returns a function to call at the end. That gives what the interface of these connections has
- * carried since; null if the system doesn't say, or if the connections use several interfaces. If the connections are unknown (null), as
- * below a block device or FUSE, it gives the busiest interface with a known speed, and marks it as assumed.
+ * Reads the host's network counters, and returns a function to call at the end. That gives what the interfaces of these connections
+ * have carried since; null if the system doesn't say. If the connections are unknown (null), as below a block device or FUSE, it
+ * gives the busiest interface with a known speed, and marks it as assumed.
  */
 export function measureNetwork(
   host: NetworkHost = THIS_HOST,
@@ -47,28 +47,34 @@ export function measureNetwork(
       counted(sum(columns, (at) => Number(after.dev.get(name)?.[at]) - Number(before.dev.get(name)?.[at])))
     const bytesOf = (name: string): number => Math.max(moreOf(name, 0) ?? 0, moreOf(name, 8) ?? 0)
 
-    const [used, another] = connections === null ? busiestCard(host, bytesOf) : interfacesOf(connections, host)
-    if (used === undefined || another !== undefined) return null
-    const { name, mac, speed } = used
-    if (!before.dev.has(name) || !after.dev.has(name)) return null
+    const found = connections === null ? busiestCard(host, bytesOf) : interfacesOf(connections, host)
+    const used = found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    if (used[0] === undefined || used.length > INTERFACES_MAX) return null
+    if (!used.every(({ name }) => before.dev.has(name) && after.dev.has(name))) return null
 
-    const more = (...columns: number[]): number | null => moreOf(name, ...columns)
+    const links = used.map(
+      ({ name, speed }): LinkUse => ({
+        interface: name,
+        speedMbps: speed === undefined ? null : (8 * speed) / 1e6,
+        receivedBytes: moreOf(name, 0),
+        sentBytes: moreOf(name, 8),
+        receivedPackets: moreOf(name, 1),
+        sentPackets: moreOf(name, 9),
+        dropped: moreOf(name, 2, 3, 10, 11),
+      }),
+    )
+    const all = joinLinks(links)
     const moreTcp = (counter: string): number | null =>
       counted(tcpCounter(after.tcp, counter) - tcpCounter(before.tcp, counter))
-    const namespace = orElse(() => readlinkSync('/proc/self/ns/net'), mac)
+    const namespace = orElse(() => readlinkSync('/proc/self/ns/net'), used[0].mac)
     return {
-      interface: name,
-      id: `${host.read('/proc/sys/kernel/random/boot_id').trim()} ${namespace} ${name}`,
-      speedMbps: speed === undefined ? null : (8 * speed) / 1e6,
-      receivedBytes: more(0),
-      sentBytes: more(8),
-      receivedPackets: more(1),
-      sentPackets: more(9),
+      ...all,
+      id: `${host.read('/proc/sys/kernel/random/boot_id').trim()} ${namespace} ${all.interface}`,
       receivedSegments: moreTcp('InSegs'),
       sentSegments: moreTcp('OutSegs'),
       retransmitted: moreTcp('RetransSegs'),
       outOfOrder: moreTcp('TCPOFOQueue'),
-      dropped: more(2, 3, 10, 11),
+      ...(links.length > 1 && { links }),
       ...(connections === null && { isAssumed: true }),
     }
   }

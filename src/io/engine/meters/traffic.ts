@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { countersByMount, type MountCounters } from '../../../work/machines/proc.ts'
-import type { NameRequests, NetworkUse, NfsUse } from '../../../work/results/evidence.ts'
+import type { LinkUse, NameRequests, NetworkUse, NfsUse } from '../../../work/results/evidence.ts'
 import type { StageResult } from '../../../work/types.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { now } from '../../system/clock.ts'
@@ -86,8 +86,12 @@ export function measureTraffic(
 
 /** Rates are made from the bytes. The other counters are only compared with each other. */
 function withWholeBytes(network: NetworkUse, whole: (bytes: number) => number): NetworkUse {
-  const { receivedBytes, sentBytes } = network
-  return { ...network, receivedBytes: receivedBytes && whole(receivedBytes), sentBytes: sentBytes && whole(sentBytes) }
+  const bytesOf = ({ receivedBytes, sentBytes }: LinkUse) => ({
+    receivedBytes: receivedBytes && whole(receivedBytes),
+    sentBytes: sentBytes && whole(sentBytes),
+  })
+  const links = network.links?.map((link) => ({ ...link, ...bytesOf(link) }))
+  return { ...network, ...bytesOf(network), ...(links && { links }) }
 }
 
 /** Adds up the RPC requests, their times and the retransmissions of these NFS mounts between two readings. */

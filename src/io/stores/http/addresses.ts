@@ -24,6 +24,7 @@ export class Addresses {
   attemptMs: number | undefined
   readonly #port: number
   readonly #onMissed: (address: string) => void
+  readonly #localAddress: string | undefined
   /** Each keeps its position while the name has it, because unused connections are kept by position. */
   readonly #known: string[] = []
   readonly #skipped = new Map<string, Skipped>()
@@ -33,8 +34,9 @@ export class Addresses {
   /** Counts the requests: each goes to the address `ticket % count`. Agents and threads start at different addresses. */
   #ticket = Math.floor(Math.random() * 2 ** 16)
 
-  /** `onMissed`: it was the turn of this address, but the request had to go elsewhere. */
-  constructor(port: number, onMissed: (address: string) => void) {
+  /** `onMissed`: it was the turn of this address, but the request had to go elsewhere. `localAddress`: the source of probes. */
+  constructor(port: number, onMissed: (address: string) => void, localAddress?: string) {
+    this.#localAddress = localAddress
     this.#port = port
     this.#onMissed = onMissed
   }
@@ -124,7 +126,9 @@ export class Addresses {
   /** It has a socket of its own, so that no request waits for a silent address. */
   #probe(address: string, skipped: Skipped): void {
     const begunAt = performance.now()
-    const probe = net.connect({ host: address, port: this.#port, timeout: PROBE_MS.most }).unref()
+    const probe = net
+      .connect({ host: address, port: this.#port, localAddress: this.#localAddress, timeout: PROBE_MS.most })
+      .unref()
     skipped.probe = probe
 
     const onConnect = (): void => {

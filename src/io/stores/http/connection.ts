@@ -53,6 +53,8 @@ export type Dial = (onread: OnReadOpts, onReady: () => void, onLayer: (socket: S
 export class Connection implements AnswerSink {
   /** Chooses the address: its position among them, counted in a circle. */
   ticket: number
+  /** The position of its source address, if the plan has chosen network interfaces. */
+  readonly source: number
   readonly #dial: Dial
   #socket: Socket
   /** Counts its sockets, so that the events of a replaced one are ignored. */
@@ -74,8 +76,9 @@ export class Connection implements AnswerSink {
   #quietMs = -1
   #joined: Buffer | null = null
 
-  constructor(dial: Dial, ticket: number) {
+  constructor(dial: Dial, ticket: number, source = 0) {
     this.ticket = ticket
+    this.source = source
     this.#dial = dial
     this.#socket = this.#connect()
   }
@@ -102,7 +105,7 @@ export class Connection implements AnswerSink {
     return watch(this.#dial({ buffer: received, callback }, onReady, watch))
   }
 
-  /** Leaves an address that the host name no longer has. A request that waits goes to a new socket, and one that was sent ends first. */
+  /** Leaves an address that is dead, or that the name no longer has. A request that waits goes to a new socket, and one that was sent ends first. */
   leaveAddress(): void {
     if (this.#state === 'connecting') {
       this.#socket.destroy()

@@ -1,5 +1,6 @@
 /** The connections to one host. If its name has several addresses, requests take turns among them. */
 
+import type { LookupAddress } from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
 import tls from 'node:tls'
 import { IoError } from '../../../shared/io-errors.ts'
@@ -14,6 +15,7 @@ import { Connection, type Dial } from './connection.ts'
 import { transportError } from './faults.ts'
 import { HostName } from './host-name.ts'
 import { hostOf, openTunnel } from './proxy.ts'
+import { SourceChooser, type Sources, watchAttempt } from './sources.ts'
 
 /** How often the time limits of connections are checked, ms. */
 const TICK_MS = 500
@@ -51,6 +53,16 @@ export interface AddressWatch {
   onAttempt(attempt: Attempt): void
 }
 
+type Way = Parameters<typeof openTunnel>[2]
+
+/** Removes and returns the connection from this source address that was used last. */
+function takeLast(idle: Connection[] | undefined, source: number): Connection | undefined {
+  if (idle === undefined || idle.at(-1)?.source === source) return idle?.pop()
+
+  const at = idle.findLastIndex((one) => one.source === source)
+  return at < 0 ? undefined : idle.splice(at, 1)[0]
+}
+
 /** A pool of the connections to one host. If its name has several addresses, requests go to them round-robin. */
 export class Connections {
   readonly #origin: string
@@ -69,6 +81,8 @@ export class Connections {
   readonly #addresses: Addresses
   /** Of the proxy if there is one, else of the host. Null for an IP address. */
   readonly #name: HostName | null
+  /** Null unless the plan has chosen network interfaces. */
+  readonly #sources: SourceChooser | null
 
   constructor(
     origin: string,
@@ -76,6 +90,7 @@ export class Connections {
     proxy: URL | null = null,
     watch?: AddressWatch,
     resolver: Resolver = lookUp,
+    sources?: Sources,
   ) {
     const { protocol, hostname, port } = new URL(origin)
     const isSecure = protocol === 'https:'
@@ -89,9 +104,10 @@ export class Connections {
     this.#watch = watch
     const dialled = hostOf(proxy ?? { hostname })
     this.#name = net.isIP(dialled) === 0 ? HostName.use(dialled, resolver, this) : null
-    this.#addresses = new Addresses(this.#port, (address) =>
-      watch?.onAttempt({ uri: origin, address, request: 'connect', bytes: 0, ms: null }),
-    )
+    this.#sources = sources === undefined ? null : new SourceChooser(sources)
+    const onMissed = (address: string): void =>
+      watch?.onAttempt({ uri: origin, address, request: 'connect', bytes: 0, ms: null })
+    this.#addresses = new Addresses(this.#port, onMissed, sources?.addresses[0])
   }
 
   /** The start of a request, for `noteEnd`. Only requests to a name with several addresses are timed; others get 0. */
@@ -108,9 +124,11 @@ export class Connections {
   take(): Connection {
     const ticket = this.#addresses.nextTicket()
     const idle = this.#idle[ticket % this.#idle.length]
-    let connection = idle?.pop()
-    while (connection?.isClosed === true) connection = idle?.pop()
-    connection ??= this.#open(ticket)
+    const source = this.#sources?.choose() ?? 0
+    let connection = takeLast(idle, source)
+    while (connection?.isClosed === true) connection = takeLast(idle, source)
+    connection ??= this.#open(ticket, source)
+    this.#sources?.count(source, 1)
     this.#ticks ??= setInterval(() => this.#tick(), TICK_MS)
     if (this.#busy++ === 0) this.#ticks.ref()
     return connection
@@ -119,6 +137,7 @@ export class Connections {
   /** Returns a connection to the pool. `isClean`: its answer is complete; otherwise it is closed. */
   giveBack(connection: Connection, isClean: boolean): void {
     if (--this.#busy === 0) this.#ticks?.unref()
+    this.#sources?.count(connection.source, -1)
     if (!isClean) connection.close()
     if (!isClean && !connection.hasOpened) this.#noteLateName()
     if (connection.isClosed) this.#all.delete(connection)
@@ -184,19 +203,28 @@ export class Connections {
     this.#ticks = null
   }
 
-  #open(ticket: number): Connection {
-    /** The addresses in the order in which the socket tries them. */
+  #open(ticket: number, source: number): Connection {
+    /** The addresses in the order in which they are tried. */
     let order: Answer = []
+    /** How many of them its earlier sockets have given up. */
+    let givenUp = 0
     const lookup = this.#lookUp(ticket, (addresses) => {
       order = addresses
       void this.#leaveIfOutdated(connection, addresses)
+      return addresses.slice(Math.min(givenUp, addresses.length - 1))
     })
-    const dial = this.#dial(lookup, ({ localAddress: local, remoteAddress: remote }) => {
+    const tryNext = (): void => {
+      if (givenUp + 1 >= order.length || !connection.isConnecting) return
+      givenUp++
+      connection.leaveAddress()
+    }
+    const way = { lookup, localAddress: this.#sources?.addresses[source] }
+    const dial = this.#dial(way, tryNext, ({ localAddress: local, remoteAddress: remote }) => {
       if (local === undefined || remote === undefined) return
       this.#watch?.onConnect({ local, remote })
       if (this.#proxy === null) connection.ticket = this.#addresses.connected(order, remote, ticket)
     })
-    const connection = new Connection(dial, ticket)
+    const connection = new Connection(dial, ticket, source)
     this.#all.add(connection)
     return connection
   }
@@ -222,7 +250,7 @@ export class Connections {
     if (this.#name !== null && this.#name.lagMs > LATE_MS) this.#watch?.onLateName?.(this.#name.host)
   }
 
-  #dial(lookup: LookupFunction, onConnect: (socket: net.Socket) => void): Dial {
+  #dial(way: Way, tryNext: () => void, onConnect: (socket: net.Socket) => void): Dial {
     return (onread, onOpen, onLayer) => {
       const onReady = (): void => {
         onConnect(socket)
@@ -240,22 +268,25 @@ export class Connections {
         })
       }
       const onTunnel = (): void => (secure === null ? onReady() : onLayer(connect({ host, port, socket }).unref()))
-      const choice = { lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: this.#addresses.attemptMs }
+      const { attemptMs = net.getDefaultAutoSelectFamilyAttemptTimeout() } = this.#addresses
+      const choice = { ...way, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: attemptMs }
       const socket: net.Socket =
         this.#proxy === null
           ? connect({ host, port, ...choice, onread })
-          : openTunnel(this.#proxy, `${net.isIPv6(host) ? `[${host}]` : host}:${port}`, lookup, onTunnel)
+          : openTunnel(this.#proxy, `${net.isIPv6(host) ? `[${host}]` : host}:${port}`, way, onTunnel)
+      if (way.localAddress !== undefined) watchAttempt(socket, attemptMs, tryNext)
       return socket.setNoDelay(true).setKeepAlive(true, PROBE_AFTER_MS).unref()
     }
   }
 
-  /** Puts the address of this ticket first. The socket tries the others if that one doesn't answer. */
-  #lookUp(ticket: number, onOrder: (addresses: Answer) => void): LookupFunction {
+  /** Puts the address of this ticket first. The socket tries the others if that one doesn't answer. `onOrder` returns those to try. */
+  #lookUp(ticket: number, onOrder: (addresses: Answer) => LookupAddress[]): LookupFunction {
     return (_host, options, done) => {
-      const onAnswer = (answer: Answer): void => {
-        const ordered = this.#proxy === null ? this.#addresses.ordered(answer, ticket) : [...answer]
+      const onAnswer = (all: Answer): void => {
+        const ofSources = all.filter(({ family }) => family === this.#sources?.family)
+        const answer = ofSources.length > 0 ? ofSources : all
+        const ordered = onOrder(this.#proxy === null ? this.#addresses.ordered(answer, ticket) : answer)
         while (this.#idle.length < this.#addresses.count) this.#idle.push([])
-        onOrder(ordered)
         if (options.all === true) done(null, ordered)
         else done(null, ordered[0]?.address ?? '', ordered[0]?.family)
       }

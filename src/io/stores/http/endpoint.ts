@@ -15,6 +15,7 @@ import type { Persistence } from './persistence.ts'
 import { type ProxySettings, type Route, routeTo } from './proxy.ts'
 import { HeadWriter } from './request-head.ts'
 import { type Sign, SilenceWatch } from './silence-watch.ts'
+import type { Sources } from './sources.ts'
 import type { RequestKind } from './success.ts'
 
 /** How often deadlines are checked, at least and at most. */
@@ -35,6 +36,8 @@ export interface Access extends RepeatRules, Trust {
   /** They come from a file, which may be rewritten at any time. */
   readonly isFromFile?: boolean | undefined
   readonly proxy?: ProxySettings
+  /** Default: the system chooses the source address of each connection. */
+  readonly sources?: Sources | undefined
   /** See `StorageAccess`. */
   readonly openUploads?: Int32Array | undefined
   readonly expiry?: Float64Array | undefined
@@ -126,6 +129,7 @@ export class Endpoint implements OperationHost {
       this.route.proxy,
       options.addresses,
       options.resolver,
+      options.access.sources,
     )
 
     const limits = { ...patienceOf(options.limits ?? {}), deadMs: options.deadMs ?? null }

@@ -93,8 +93,13 @@ export function routeTo(url: string, { isUsed, variables }: ProxySettings = { is
  * Opens a CONNECT tunnel through a proxy to `target`, which is HOST:PORT, and calls `onOpen` when it is ready. The socket gets an error if
  * the proxy refuses.
  */
-export function openTunnel(proxy: URL, target: string, lookup: net.LookupFunction, onOpen: () => void): net.Socket {
-  const socket = net.connect({ host: hostOf(proxy), port: Number(proxy.port || 80), lookup })
+export function openTunnel(
+  proxy: URL,
+  target: string,
+  way: Pick<net.TcpNetConnectOpts, 'lookup' | 'localAddress'>,
+  onOpen: () => void,
+): net.Socket {
+  const socket = net.connect({ host: hostOf(proxy), port: Number(proxy.port || 80), ...way })
   const user = Buffer.from(`${decode(proxy.username)}:${decode(proxy.password)}`).toString('base64')
   const login = proxy.username === '' ? '' : `proxy-authorization: Basic ${user}\r\n`
   socket.write(`CONNECT ${target} HTTP/1.1\r\nhost: ${target}\r\n${login}\r\n`)

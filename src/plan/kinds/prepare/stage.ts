@@ -10,7 +10,16 @@ import { type PrepareTemplate, readPrepare } from '../../language/storage.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type Amount, type Reading, type Scene, type Shares, type StageDraft, stageKind } from '../kind.ts'
 import { secondsOfSets } from '../slow-storage.ts'
-import { createdIn, lanesOf, lanesText, noteMissingTarget, ownedStoreOf, sizesText, threadsOf } from '../work.ts'
+import {
+  chosenInterfaces,
+  createdIn,
+  lanesOf,
+  lanesText,
+  noteMissingTarget,
+  ownedStoreOf,
+  sizesText,
+  threadsOf,
+} from '../work.ts'
 
 export const prepare = stageKind({
   about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
@@ -40,6 +49,7 @@ export const prepare = stageKind({
     const work = (on: Scene): PrepareWork => ({
       ...workOf(on, prepares, written.concurrency),
       ...threadsOf(on, written.threads),
+      ...chosenInterfaces(on),
     })
     return { metrics: [], parts: [{ work }], prepares }
   },

@@ -2,7 +2,7 @@
 
 import { sum } from '../../../shared/numbers.ts'
 import { transferOf } from '../../../work/operations.ts'
-import type { NetworkUse } from '../../../work/results/evidence.ts'
+import { joinLinks, type LinkUse, linksOf, type NetworkUse } from '../../../work/results/evidence.ts'
 import { DIRECTIONS } from '../../figures/own-links.ts'
 import { groupsOf, type HostSample, type LoadIteration } from './load-iterations.ts'
 
@@ -21,6 +21,7 @@ export interface FullLink {
   readonly iteration: LoadIteration
   /** The agents that share it. */
   readonly samples: readonly HostSample[]
+  /** Of several interfaces, only those that were full. */
   readonly network: NetworkUse
   readonly load: 'reads' | 'writes'
   readonly mibPerSecond: number
@@ -35,23 +36,25 @@ export function fullLinksIn(iteration: LoadIteration): FullLink[] {
   return groupsOf(whole, ({ agent }) => agent.network?.id).flatMap((samples) => {
     // Agents that share an interface have all counted the same bytes. The one that worked longest has seen most of them.
     const { network, seconds } = samples.reduce((a, b) => (b.agent.seconds > a.agent.seconds ? b : a)).agent
-    if (network === undefined || network.speedMbps === null) return []
+    if (network === undefined) return []
 
-    const capacity = (network.speedMbps * 1e6 * seconds) / 8
-    const fills = (bytes: number, { from, to }: typeof FULL_BY_DATA): boolean =>
-      bytes >= from * capacity && bytes <= to * capacity
+    const fills = (bytes: number, { speedMbps }: LinkUse, { from, to }: typeof FULL_BY_DATA): boolean => {
+      const capacity = ((speedMbps ?? 0) * 1e6 * seconds) / 8
+      return speedMbps !== null && bytes >= from * capacity && bytes <= to * capacity
+    }
     const ops = samples.flatMap(({ agent }) => agent.ops)
 
     return DIRECTIONS.flatMap(({ load, transfer, counter }) => {
       const carried = network[counter] ?? 0
       const data = sum(ops, ({ op, bytes }) => (transferOf(op) === transfer ? bytes : 0))
-      const isEvident =
-        seconds >= COUNTED_SECONDS_MIN && fills(carried, FULL_BY_COUNTERS) && data >= OWN_SHARE_MIN * carried
-      if (!isEvident && !fills(data, FULL_BY_DATA)) return []
+      const full = linksOf(network).filter((link) => fills(link[counter] ?? 0, link, FULL_BY_COUNTERS))
+      const isEvident = seconds >= COUNTED_SECONDS_MIN && full.length > 0 && data >= OWN_SHARE_MIN * carried
+      if (!isEvident && !fills(data, network, FULL_BY_DATA)) return []
 
+      const named = isEvident ? { ...network, ...joinLinks(full) } : network
       // Some reads may have come from a cache.
-      const bytes = isEvident ? Math.min(data, carried) : data
-      return { iteration, samples, network, load, mibPerSecond: bytes / 2 ** 20 / seconds, isEvident }
+      const bytes = isEvident ? Math.min(data, carried) * ((named[counter] ?? 0) / carried) : data
+      return { iteration, samples, network: named, load, mibPerSecond: bytes / 2 ** 20 / seconds, isEvident }
     })
   })
 }

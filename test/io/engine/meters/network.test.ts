@@ -50,9 +50,19 @@ describe('the interface of an agent', () => {
     expect(measured([own, overEth1])?.interface).toBe('eth1')
   })
 
-  it('is unknown without connections, with several interfaces, and without /proc', () => {
+  it('is the total of several, each of which has its own figures', () => {
+    expect(measured([overEth1])).not.toHaveProperty('links')
+    expect(measured([overEth1, { local: '192.0.2.1', remote: '192.0.2.9' }])).toMatchObject({
+      ...{ interface: 'eth0+eth1', speedMbps: null, receivedBytes: 9000, retransmitted: 2 },
+      links: [
+        { interface: 'eth0', speedMbps: null, receivedBytes: 0 },
+        { interface: 'eth1', speedMbps: 1000, receivedBytes: 9000 },
+      ],
+    })
+  })
+
+  it('is unknown without connections, with a foreign address, and without /proc', () => {
     expect(measured([])).toBeNull()
-    expect(measured([overEth1, { local: '192.0.2.1', remote: '192.0.2.9' }])).toBeNull()
     expect(measured([overEth1, { local: '203.0.113.1', remote: '203.0.113.9' }])).toBeNull()
     expect(measured([overEth1], { '/proc/net/dev': '' })).toBeNull()
   })

@@ -123,6 +123,19 @@ describe('a link', () => {
     ])
   })
 
+  it('is named with each of several interfaces that is full, and no other', () => {
+    const over = (...bytes: number[]) => {
+      const links = bytes.map((receivedBytes, at) => ({ interface: `eth${at}`, speedMbps: 1000, receivedBytes }))
+      const all = bytes.reduce((sum, one) => sum + one)
+      return reading(0.963 * all, { interface: 'eth0+eth1', speedMbps: 2000, receivedBytes: all, links })
+    }
+    expect(told(over(1.22e9, 1.22e9))).toEqual([
+      'The link of host1 was full: eth0+eth1 (2 Gb/s) carried 224 MiB/s of reads',
+    ])
+    expect(told(over(0.3e9, 1.22e9))).toEqual(['The link of host1 was full: eth1 (1 Gb/s) carried 112 MiB/s of reads'])
+    expect(told(over(0.7e9, 0.7e9))).toEqual([])
+  })
+
   it('is not named if it has room, if its speed is unknown or no limit, or if other programs fill it', () => {
     expect(told(reading(0.7e9, { receivedBytes: 0.7e9 }), reading(0.7e9, { receivedBytes: 0.7e9 }))).toEqual([])
     for (const speedMbps of [null, 100]) expect(told(reading(1.175e9, { speedMbps }))).toEqual([])
