@@ -19,7 +19,7 @@ it.skipIf(whyNoNamespaces() !== null)(
     // A card can't carry more data than 96 % of its speed, because packets have headers.
     expect(rateOf(summaryOf(ran), 'get')).toBeGreaterThan((1.8 * 0.96 * MBIT * 1e6) / 8)
     expect(ran.printed).toContain('the link of the client (eth0+eth1, 0.04 Gb/s)')
-    expect(ran.printed).toMatch(/Traffic by network interface.* eth0 .*2\.\d+ .* eth1 .*2\.\d+ /)
+    expect(ran.printed).toMatch(/get agent-1 eth0 2\.\d+ MiB\/s .* get agent-1 eth1 2\.\d+ MiB\/s/)
     expect(resultFile(ran, 'report.html')).toContain('Traffic by network interface')
   },
 )

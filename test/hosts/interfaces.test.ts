@@ -87,6 +87,8 @@ describe.skipIf(whyNoNamespaces() !== null)('two network cards', { timeout: 180_
     const summary = summaryOf(await site.run(line))
     expectBothFull(summary)
     expect(stageOf(summary, 'get').agents[0]?.retries).toBeUndefined()
+    // A connection that waited for the dead address would take 3 s.
+    expect(summary.events?.filter(({ ms }) => (ms ?? 0) > 2000) ?? []).toEqual([])
   })
 
   it('work with IPv6', async () => {

@@ -16,8 +16,8 @@ import { PORTS } from './two-cards-bucket.ts'
 
 export const MBIT = 20
 export const BOTH = '--interfaces eth0,eth1'
-/** Each phase is long enough for a finding about links. */
-export const LOAD = 'load s3://bucket/dir/ put get --size 64k --concurrency 8 --duration 3s'
+/** Each phase is long enough for a finding about links. Nothing is read back, so that all traffic is that of the phases. */
+export const LOAD = 'load s3://bucket/dir/ put get --size 64k --concurrency 8 --duration 3s --set check_puts=false'
 
 export interface Ran {
   readonly code: number | null
@@ -62,6 +62,8 @@ export async function twoCards(clients = 1, family: Family = 'ipv4') {
   const narrow = (device: string): string =>
     `tc qdisc add dev ${device} root tbf rate ${MBIT}mbit burst 16kb latency 400ms`
 
+  // BBR paces short transfers below the speed of a narrow link. Reno is allowed in every namespace.
+  for (const host of [hub, ...net.hosts]) shell(host, 'sysctl -w net.ipv4.tcp_congestion_control=reno')
   for (const [at, host] of net.hosts.entries()) {
     const address = `${net.addressIn(77, 101 + at)}/${family === 'ipv4' ? '24' : '64 nodad'}`
     shell(hub, `ip link add second${at} type veth peer name eth1 netns ${host.namespace}`)

@@ -15,6 +15,7 @@ import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
+import { interfacesTable } from '../interfaces-table.ts'
 import { storageLines } from '../overview.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
@@ -72,6 +73,7 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
   return joinBlocks([
     ...tables.slice(0, -1),
     [...(tables.at(-1) ?? []), ...findingLines(overview, look, '')],
+    tableLines(interfacesTable(partsOf(summary).flatMap(({ chosen }) => chosen.results)), look, ''),
     machineLines(overview, look, ''),
     eventLines(overview, look),
     [

@@ -206,16 +206,19 @@ export class Connections {
   #open(ticket: number, source: number): Connection {
     /** The addresses in the order in which they are tried. */
     let order: Answer = []
-    /** How many of them its earlier sockets have given up. */
-    let givenUp = 0
+    /** Those of them that are left for its current socket, because earlier ones have given up the others. */
+    let left: LookupAddress[] = []
+    const givenUp: string[] = []
     const lookup = this.#lookUp(ticket, (addresses) => {
       order = addresses
       void this.#leaveIfOutdated(connection, addresses)
-      return addresses.slice(Math.min(givenUp, addresses.length - 1))
+      left = addresses.filter(({ address }) => !givenUp.includes(address))
+      return left.length > 0 ? left : [...addresses]
     })
     const tryNext = (): void => {
-      if (givenUp + 1 >= order.length || !connection.isConnecting) return
-      givenUp++
+      const [tried, next] = left
+      if (tried === undefined || next === undefined || !connection.isConnecting) return
+      givenUp.push(tried.address)
       connection.leaveAddress()
     }
     const way = { lookup, localAddress: this.#sources?.addresses[source] }
