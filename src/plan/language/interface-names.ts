@@ -6,7 +6,7 @@ import { INTERFACES_MAX } from '../../work/results/evidence.ts'
 export function faultOfInterfaces(names: readonly string[]): string | null {
   if (names.length === 0 || names.length > INTERFACES_MAX) return `must have 1 to ${INTERFACES_MAX} names`
 
-  const wrong = names.find((name) => !/^\w[\w.@-]{0,14}$/.test(name) || /^[\d.]+$/.test(name))
+  const wrong = names.find((name) => !/^[a-z][\w.@-]{0,14}$/i.test(name))
   if (wrong !== undefined) return `must have names of network interfaces, such as eth0: got "${wrong}"`
 
   const twice = names.find((name, at) => names.indexOf(name) < at)
