@@ -18,9 +18,10 @@ import { isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/la
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
 import { deleteByName, namesakesLeft } from './by-name.ts'
+import { wasFound } from './cursors.ts'
 import { mayHideUploads, mayHideVersions } from './denied-listings.ts'
 import { removeFolders } from './empty-folders.ts'
-import { type Listed, objectsOf, wasFound } from './listing.ts'
+import { type Listed, objectsOf } from './listing.ts'
 import { preparedShareOf, rangeOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
 import { rollOf } from './roll.ts'
@@ -39,6 +40,7 @@ interface Place {
   readonly owned: Owned
   /** Unfinished uploads are few, so one agent aborts those of all. */
   readonly abortsUploads: boolean
+  /** This agent's part of `owned`, whose old versions it removes. */
   readonly ranges: readonly Owned[]
   /** The ranges in which something may be left. */
   readonly checked: readonly Listed[]
@@ -46,7 +48,8 @@ interface Place {
 
 /** Ends the cleanup if this is the last thread whose lanes end: until then, others may still delete files in its folders. Returns warnings. */
 export async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number): Promise<AgentCause[]> {
-  if (Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes !== lane.job.lanes) return []
+  const endedLanes = Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes
+  if (endedLanes !== lane.job.lanes) return []
 
   const owned = new Ownership([work], lane.job.context)
   await rollOf(lane)?.deleteUnlisted(owned)
@@ -55,30 +58,29 @@ export async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: nu
   return await finishCleanup(lane, work, owned)
 }
 
-/**
- * Removes old versions, unfinished uploads and the folders that may go, and returns a note for each folder in which objects
- * stay. Only one agent looks at a shared folder.
- */
+/** Removes old versions, unfinished uploads and the folders that may go. Returns a note for each folder in which objects stay. */
 async function finishCleanup(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
   const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work), ...dataSetPlaces(lane, work)]
   for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)
 
-  const { context } = lane.job
-  const collections = collectionsIn(work, context)
-  const puts = rankAmong(work.putSharers, context).agentIndex === 0 ? owned.puts : []
-  const bases = collections.flatMap(({ bases, sharers }) =>
-    work.sharing === 'isolated' || rankAmong(sharers, context).agentIndex === 0 ? bases : [],
-  )
-  const folders = [...new Set([...bases, ...puts.map(({ folder }) => folder)])]
-  const outermost = folders.filter((folder) => !folders.some((other) => other !== folder && folder.startsWith(other)))
-  const notes = await findLeft(lane, places)
+  const notes = await findOwnLeft(lane, places)
   if (work.leftBehind?.run !== undefined && hasFoundPuts(lane, work)) notes.push(causeOf('RUN_FOUND', {}))
-  for (const folder of outermost) {
+  for (const folder of foldersToInspect(lane, work, owned)) {
     if (isStopped(lane)) break
-    const note = await lookAt(lane, folder, owned)
+    const note = await findForeign(lane, folder, owned)
     if (note !== null) notes.push(note)
   }
   return notes
+}
+
+/** Returns the outermost folders in which this agent looks for foreign objects. The first agent that shares a folder looks for all. */
+function foldersToInspect({ job: { context } }: LaneContext, work: CleanupWork, owned: Ownership): string[] {
+  const puts = rankAmong(work.putSharers, context).agentIndex === 0 ? owned.puts : []
+  const bases = collectionsIn(work, context).flatMap(({ bases, sharers }) =>
+    work.sharing === 'isolated' || rankAmong(sharers, context).agentIndex === 0 ? bases : [],
+  )
+  const folders = [...new Set([...bases, ...puts.map(({ folder }) => folder)])]
+  return folders.filter((folder) => !folders.some((other) => other !== folder && folder.startsWith(other)))
 }
 
 function preparedPlaces(lane: LaneContext, work: CleanupWork): Place[] {
@@ -126,6 +128,7 @@ function dataSetPlaces(lane: LaneContext, work: CleanupWork): Place[] {
   }))
 }
 
+/** Removes the unfinished uploads of a place, then its old versions, and then its empty folder. Failures become warnings. */
 async function removeHidden(
   lane: LaneContext,
   work: CleanupWork,
@@ -158,14 +161,16 @@ async function removeHidden(
   // On a file system, the subfolders are gone by now.
   const outer = store.hasFolders === true && named !== undefined ? lane.openStore(named) : store
   const targets = work.topFolders ?? context.targets ?? []
-  const hasTarget = work.removesFolders === true && targets.some((target) => outer.base.startsWith(asFolder(target)))
+  // The empty folders above it go too, up to the plan's target. The target itself only goes if the plan says so.
+  const removesTarget =
+    work.removesFolders === true && targets.some((target) => outer.base.startsWith(asFolder(target)))
   await outer
-    .removeBase?.(levelsBelow(outer.base, targets) + Number(hasTarget))
+    .removeBase?.(levelsBelow(outer.base, targets) + (removesTarget ? 1 : 0))
     .catch((error) => warn('FOLDER_NOT_REMOVED', error))
 }
 
-/** Only on object storage: the answer of a file system to a delete can be trusted. */
-async function findLeft(lane: LaneContext, places: readonly Place[]): Promise<AgentCause[]> {
+/** Reports own objects that are still listed after their deletes. It leaves out file systems, whose answers can be trusted. */
+async function findOwnLeft(lane: LaneContext, places: readonly Place[]): Promise<AgentCause[]> {
   const notes: AgentCause[] = []
   let lag: Promise<unknown> | undefined
   for (const { store, checked: own } of places) {
@@ -174,7 +179,7 @@ async function findLeft(lane: LaneContext, places: readonly Place[]): Promise<Ag
       lag ??= sleep(LAG_MS)
       await lag
       const left = await listOwn(lane, store, own)
-      if (left.length > 0) notes.push(causeOf('OBJECTS_LEFT', valuesOf(store.base, left, left.length >= NAMES_MAX)))
+      if (left.length > 0) notes.push(causeOf('OBJECTS_LEFT', summaryOf(store.base, left, left.length >= NAMES_MAX)))
     } catch (error) {
       if (isStopped(lane)) continue
       notes.push(causeOf('CLEANUP_UNCHECKED', { reason: describeOpError('list', store.base, error) }))
@@ -202,8 +207,8 @@ async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[
   return names.sort()
 }
 
-/** Own objects may still be there, because other agents may still be deleting theirs. */
-async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Promise<AgentCause | null> {
+/** Reports the objects in a folder that the plan doesn't own. It ignores those of the plan, which other agents may still be deleting. */
+async function findForeign(lane: LaneContext, folder: string, owned: Ownership): Promise<AgentCause | null> {
   const others: string[] = []
   const aliases = owned.aliasesOf(folder, lane.job.context.targets)
   let seen = 0
@@ -219,15 +224,15 @@ async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Prom
     if (!isMissing(error)) return null
   }
   if (others.length === 0) return null
-  return causeOf('OBJECTS_STAY', valuesOf(folder, others, seen >= NAMES_MAX))
+  return causeOf('OBJECTS_STAY', summaryOf(folder, others, seen >= NAMES_MAX))
 }
 
-/** A copy is beside its source, which may be in a data set. */
+/** Tells whether an object belongs to a kept data set. A workload's copies lie beside their sources, so its folder may be such a set. */
 function isKept(uri: string): boolean {
   return KEPT.hasObject(uri.slice(uri.lastIndexOf(`/${KEPT.start}`) + 1))
 }
 
-function valuesOf(folder: string, names: readonly string[], isPart: boolean) {
+function summaryOf(folder: string, names: readonly string[], isCutShort: boolean) {
   const examples = names.slice(0, EXAMPLES).join(', ') + (names.length > EXAMPLES ? ', …' : '')
-  return { count: isPart ? `at least ${names.length}` : names.length, folder, examples }
+  return { count: isCutShort ? `at least ${names.length}` : names.length, folder, examples }
 }

@@ -36,8 +36,9 @@ import { isHarmlessRmdirError, isNotEmpty } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
+import { noteFound, SUBTREES_TAKEN } from './cursors.ts'
 import { LaneFolders } from './lane-folders.ts'
-import { keptObjects, noteFound, putsIn, wasRemoved } from './listing.ts'
+import { keptObjects, putsIn, wasRemoved } from './listing.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
 import { rollOf } from './roll.ts'
@@ -98,7 +99,10 @@ function deletesOf(job: Job, work: CleanupWork): Deletes {
   return { ...prepared, parts, places, laneFolders: new Map(), deletedAt: 0 }
 }
 
-/** Chooses the deletes of one lane of a cleanup (prepared objects, data sets, the run's puts), and records their outcomes. */
+/**
+ * Chooses the deletes of one lane of a cleanup, and records their outcomes. `#plan` is one generator, which each call of `next` resumes.
+ * It yields `ready` when it has filled in `#op`, and `later` if the lane must wait. The lane performs the operation, and calls `end`.
+ */
 export class CleanupLane implements Script {
   readonly #lane: LaneContext
   readonly #work: CleanupWork
@@ -107,10 +111,10 @@ export class CleanupLane implements Script {
   /** Number of objects that JavaScript has to choose from its parts. */
   #count: number
   readonly #steps: Iterator<Next>
-  /** What `#steps` fills in, and whether all earlier operations have ended. */
+  /** The arguments of the current call of `next`: the operation to fill in, and whether all earlier ones have ended. */
   #op = new Operation()
   #isAlone = true
-  /** Null if objects are deleted one by one. */
+  /** The paths that wait for a bulk delete. Null if objects are deleted one by one. */
   readonly #batches: Map<Store, string[]> | null
   /** The first objects that couldn't be deleted, and the number of all. */
   readonly #left: string[] = []
@@ -119,7 +123,7 @@ export class CleanupLane implements Script {
   /** Time spent removing the folders of trees, ms. */
   #foldersMs = 0
   /** The operations under way that remove folders of mkdirs. */
-  readonly #rmdirs = new Set<Operation>()
+  readonly #pendingRmdirs = new Set<Operation>()
   /** Folders of mkdirs that weren't empty. They may contain puts of the run. */
   readonly #filledFolders: string[] = []
   readonly resumeAt = 0
@@ -153,7 +157,6 @@ export class CleanupLane implements Script {
     return done === true ? 'over' : value
   }
 
-  /** Yields after it has filled in an operation, or if it has to wait. */
   *#plan(): Generator<Next> {
     yield* this.#removePrepared()
     yield* this.#removeTrees()
@@ -192,21 +195,22 @@ export class CleanupLane implements Script {
     }
   }
 
+  /** Deletes this agent's prepared objects. Lanes take ranges of positions, which count through all parts. */
   *#removePrepared(): Generator<Next> {
     // If only every third number is this agent's, a lane takes 3,000 for one batch. Its names then stay close to each other.
     const spacing = Math.max(1, Math.min(SPACING_MAX, Math.floor(this.#count / Math.max(1, this.#deletes.count))))
     const take = () => takeNext(this.#lane, this.#count, spacing * (this.#batches === null ? CHOSEN_AT_ONCE : BATCH))
     let taken = take()
-    let before = 0
+    let partStart = 0
 
     for (const { collection, first, step, count } of this.#deletes.parts) {
-      while (taken !== null && taken.first < before + count) {
-        yield* this.#removeNumber(collection, first + (taken.first - before) * step)
+      while (taken !== null && taken.first < partStart + count) {
+        yield* this.#removeNumber(collection, first + (taken.first - partStart) * step)
         if (++taken.first < taken.end) continue
         if (spacing > 1) yield* this.#flush()
         taken = take()
       }
-      before += count
+      partStart += count
     }
     yield* this.#flush()
   }
@@ -227,7 +231,7 @@ export class CleanupLane implements Script {
     }
   }
 
-  /** Threads take different sections. */
+  /** Lists and deletes the prepared objects on object storage that may or may not exist. Threads take different sections. */
   *#removeUnsure(): Generator<Next> {
     for (const from of this.#stores) {
       const leftovers = this.#lane.job.leftovers[from.index] as Leftovers
@@ -277,7 +281,7 @@ export class CleanupLane implements Script {
 
   #nextSubtree(): { readonly tree: TreeShare; readonly index: number } | null {
     if (this.#deletes.trees.length === 0) return null
-    let left = Atomics.add(this.#lane.cursors, 1, 1)
+    let left = Atomics.add(this.#lane.cursors, SUBTREES_TAKEN, 1)
     for (const tree of this.#deletes.trees) {
       if (left < tree.count) return { tree, index: tree.first + left * tree.step }
       left -= tree.count
@@ -296,7 +300,7 @@ export class CleanupLane implements Script {
   /** Removes the folder of a mkdir that `#op` points to. */
   *#removeMadeFolder(): Generator<Next> {
     this.#op.step = 'rmdir'
-    this.#rmdirs.add(this.#op)
+    this.#pendingRmdirs.add(this.#op)
     yield 'ready'
   }
 
@@ -311,7 +315,7 @@ export class CleanupLane implements Script {
       const identity = [puts.folder, puts.prefix, range.start, dir]
       if (yield* this.#removeListed(store, identity, () => putsIn(lane, store, listing, dir))) noteFound(lane, range)
 
-      while (this.#rmdirs.size > 0) yield 'later'
+      while (this.#pendingRmdirs.size > 0) yield 'later'
       for (const filled of this.#filledFolders.splice(0)) laneFolders.add(filled)
     }
   }
@@ -361,7 +365,7 @@ export class CleanupLane implements Script {
     Object.assign(op, { store, error, begunAt: from, endedAt: performance.now() })
     op.ref.name('', '')
     logOperation(this.#lane, op, 'list', from, false)
-    this.#report('list', op)
+    this.#reportFailure('list', op)
   }
 
   /** Waits for the other lanes: the next place may show the same objects through another host, so they must be deleted by then. */
@@ -381,21 +385,22 @@ export class CleanupLane implements Script {
 
   end(op: Operation): number {
     if (op.step === 'rmdir') this.#endFolder(op)
-    else if (op.step !== 'bulk') this.#endOne(op)
-    else forEachDeleted(op, () => this.#endOne(op))
+    else if (op.step !== 'bulk') this.#endDelete(op)
+    else forEachDeleted(op, () => this.#endDelete(op))
     return 0
   }
 
   #endFolder(op: Operation): void {
     const { at: store, ref, begunAt, endedAt, error } = op
-    if (!this.#rmdirs.delete(op)) this.#foldersMs += endedAt - begunAt
+    const isOfMkdir = this.#pendingRmdirs.delete(op)
+    if (!isOfMkdir) this.#foldersMs += endedAt - begunAt
     else if (isNotEmpty(error)) this.#filledFolders.push(ref.dir)
 
     if (error === undefined || isHarmlessRmdirError(error)) return
     this.#lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder: store.describe(ref), reason: messageOf(error) }))
   }
 
-  #endOne(op: Operation): void {
+  #endDelete(op: Operation): void {
     const { recorder } = this.#lane
     const { begunAt, endedAt, error } = op
     logOperation(this.#lane, op, 'delete', begunAt, false)
@@ -405,7 +410,7 @@ export class CleanupLane implements Script {
       this.#deletes.deletedAt = endedAt
     } else if (wasRemoved(error, op.at.base + op.ref.dir) && (this.#work.mode !== 'strict' || this.#mayBeMissing(op)))
       recorder.add(HEAD.MISSING, 1)
-    else this.#report('delete', op)
+    else this.#reportFailure('delete', op)
   }
 
   #mayBeMissing({ ref: { collection, collectionIndex, number } }: Operation): boolean {
@@ -413,11 +418,11 @@ export class CleanupLane implements Script {
     return known !== undefined && has(known.unsure, number)
   }
 
-  #report(name: 'delete' | 'list', op: Operation): void {
+  #reportFailure(name: 'delete' | 'list', op: Operation): void {
     const { at: store, ref, error } = op
     const failed = { op: name === 'list' ? LIST : DELETE, name, bytes: 0, measured: true }
     recordFailure(this.#lane, failed, op)
-    // Whoever has stopped the stage gives the reason.
+    // The stage was stopped, and already has its reason.
     if (codeOf(error) === 'CANCELLED') return
 
     if (this.#batches !== null && name === 'delete' && this.#leftCount++ < NAMED_MAX)
@@ -430,7 +435,7 @@ export class CleanupLane implements Script {
     }
   }
 
-  #tellLeft(): void {
+  #warnOfLeft(): void {
     const more = this.#leftCount - NAMED_MAX
     if (this.#left.length === 0) return
     const rest = more > 0 ? ` and ${more} more` : ''
@@ -439,7 +444,7 @@ export class CleanupLane implements Script {
 
   finish(at: number): void {
     const { recorder, timing } = this.#lane
-    this.#tellLeft()
+    this.#warnOfLeft()
     // Folders aren't counted, so the time for those of trees must not lower the rate of deletes. Those of mkdirs may be all the work.
     if (this.#foldersMs > 0) recorder.set(HEAD.MEASURED_UNTIL, at - this.#foldersMs + timing.toEngineClock)
     endLane(this.#lane, at)

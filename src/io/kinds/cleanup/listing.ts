@@ -14,33 +14,12 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import type { Store } from '../../stores/types.ts'
 import { fsPath } from '../../system/names.ts'
 import type { LaneFolders } from './lane-folders.ts'
-import type { PutRange, PutShare } from './put-share.ts'
+import type { PutRange } from './put-share.ts'
 
-/** Names on a page that may only show where to jump. */
+/** The first page of a listing that can jump has only this many names, because they may all belong to another agent. */
 const GLANCE_NAMES = 20
 /** Sorts after the characters that follow a tag in the names of puts. */
 const PAST_NAMES = '~'
-
-/** The `cursors` of a cleanup have one flag for each range from this position: whether it had any objects. */
-const FOUND = 2
-
-/**
- * Allocates the shared memory (`cursors`) of a cleanup's lanes, with a flag for each listing that searches for the run's puts (see
- * `noteFound`).
- */
-export function cursorsFor({ ids }: PutShare): SharedArrayBuffer {
-  return new SharedArrayBuffer(4 * (FOUND + ids))
-}
-
-/** Sets the flag in shared memory which says that this listing (a PutRange) has found objects that the run has put. */
-export function noteFound({ cursors }: LaneContext, { id }: PutRange): void {
-  Atomics.store(cursors, FOUND + id, 1)
-}
-
-/** Tells whether any lane has called `noteFound` for this listing (a PutRange), because it found objects that the run has put. */
-export function wasFound({ cursors }: LaneContext, { id }: PutRange): boolean {
-  return Atomics.load(cursors, FOUND + id) === 1
-}
 
 /**
  * Tells whether an error only means that its object or `folder` is gone: it is "not found", or it is ESTALE and opening `folder` again
@@ -63,8 +42,11 @@ export function wasRemoved(error: unknown, folder: string): boolean {
 
 type Batches = Iterable<readonly string[]>
 
-export interface Listed extends Pick<PutRange, 'start' | 'hasObject' | 'skips'> {
-  /** Gets each batch before the caller does, with its sizes if the storage lists them. Only then may it hold the batch back. */
+export interface Listed extends Pick<PutRange, 'start' | 'hasObject' | 'prefixToSkip'> {
+  /**
+   * Gets each batch before the caller does. On object storage it also gets the sizes, and may return a promise, which holds the batch back
+   * while it checks a wrong size. Listings of files have no sizes, so they have nothing to wait for.
+   */
   readonly onBatch?: ((names: readonly string[], sizes: readonly number[]) => Promise<void> | undefined) | undefined
 }
 
@@ -123,18 +105,21 @@ function withoutSlash(path: string): string {
   return path.endsWith('/') ? path.slice(0, -1) : path
 }
 
-/** If a page ends among the names of another agent, a new listing starts behind them. */
+/**
+ * Lists a range of object storage, and jumps over the puts of other agents. If a page ends with `obj_RUN_AGENT2_…_17`, `prefixToSkip`
+ * returns `obj_RUN_AGENT2_`, and a new listing starts after `obj_RUN_AGENT2_~`.
+ */
 async function* listObjects(
   lane: LaneContext,
   store: HttpStore,
-  { start, hasObject, skips, onBatch }: Listed,
+  { start, hasObject, prefixToSkip, onBatch }: Listed,
 ): AsyncIterable<readonly string[]> {
-  let canJump = skips !== undefined
+  let canJump = prefixToSkip !== undefined
+  let after = ''
+  let hasJumped: boolean
 
-  for (let next: string | null = ''; next !== null;) {
-    const after: string = next
-    next = null
-
+  do {
+    hasJumped = false
     const query = { start, after, hasSizes: onBatch !== undefined, ...(canJump && { firstMax: GLANCE_NAMES }) }
     for await (const { names, sizes } of store.entries(query)) {
       countListed(lane, names.length)
@@ -148,13 +133,14 @@ async function* listObjects(
       // Azure ignores `after`, and some gateways don't sort their listings. These are read to their end.
       canJump &&= names.every((name, at) => name > (names[at - 1] ?? after))
       const last = names.at(-1) ?? ''
-      const skipped = canJump && names.length >= GLANCE_NAMES ? skips?.(last) : null
-      if (skipped != null && skipped + PAST_NAMES > last) {
-        next = skipped + PAST_NAMES
+      const prefix = canJump && names.length >= GLANCE_NAMES ? prefixToSkip?.(last) : null
+      if (prefix != null && prefix + PAST_NAMES > last) {
+        after = prefix + PAST_NAMES
+        hasJumped = true
         break
       }
     }
-  }
+  } while (hasJumped)
 }
 
 /** Lists the names of the objects in a data set, in batches that may be empty: nobody knows their count. Foreign subfolders aren't read. */

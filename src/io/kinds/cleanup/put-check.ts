@@ -1,7 +1,4 @@
-/**
- * A cleanup checks that what this agent has put or prepared is still there: it reads a few objects before the deletes, and counts the puts
- * in its listing.
- */
+/** Checks that this agent's prepared and put objects are still there: a cleanup reads a few before its deletes, and counts listed puts. */
 
 import { sum } from '../../../shared/numbers.ts'
 import { isRemote } from '../../../shared/uri.ts'
@@ -23,27 +20,30 @@ import { OrphanCall } from './orphan-call.ts'
 import { preparedSampleOf } from './prepared-sample.ts'
 import { inheritedBy } from './put-share.ts'
 
-/** The engine's side of the check. roll.ts has that of the lanes. */
+/**
+ * Runs the engine's side of the check. `begin` reads the samples, and sets up shared memory in which the lanes tick off each put that they
+ * list (roll.ts). After the lanes have ended, `addTo` counts the ticks. Orphans are the puts that lost processes have left.
+ */
 export class CleanupCheck {
   readonly #stage: LaneStage
   readonly #work: CleanupWork
   readonly #checker: PutChecker
   /** False if the cleanup only looks for the puts to delete them. */
-  readonly #checks: boolean
+  readonly #isChecking: boolean
   #inventory: Inventory
   /** Why some puts stay unchecked, whatever the cleanup finds. */
   #doubt: PutDoubt | null = null
-  #expected = 0
+  #expectedPuts = 0
   /** Null if the run has no puts to look for. */
-  #call: RollCall | null = null
+  #rollCall: RollCall | null = null
   #orphans: OrphanCall | null = null
-  #sample: readonly ReadBack[] = []
-  #prepared: readonly ReadBack[] = []
+  #putReads: readonly ReadBack[] = []
+  #preparedReads: readonly ReadBack[] = []
 
   /** Returns null if the cleanup has nothing to look for. */
   static of(stage: LaneStage, work: CleanupWork, inventory: Inventory): CleanupCheck | null {
     const check = new CleanupCheck(stage, work, inventory)
-    return check.#hasPuts || (check.#checks && hasOwnPrepared(inventory)) ? check : null
+    return check.#hasPuts || (check.#isChecking && hasOwnPrepared(inventory)) ? check : null
   }
 
   constructor(stage: LaneStage, work: CleanupWork, inventory: Inventory) {
@@ -51,7 +51,7 @@ export class CleanupCheck {
     this.#work = work
     this.#inventory = inventory
     this.#checker = stage.runtime.stateOf(PutChecker)
-    this.#checks = work.checksPuts !== false && stage.context.makeUp === undefined
+    this.#isChecking = work.checksPuts !== false && stage.context.makeUp === undefined
   }
 
   get #hasPuts(): boolean {
@@ -68,35 +68,35 @@ export class CleanupCheck {
     checker.lifetimes.beginStage(work.store?.headers)
 
     const checking = { work, containment, signal }
-    if (this.#checks) await this.#readPrepared(leftovers, checking)
+    if (this.#isChecking) await this.#readPrepared(leftovers, checking)
     if (!this.#hasPuts) return undefined
 
     // An agent that finishes the shares of lost agents has deleted its own puts before.
-    const isHelper = context.makeUp !== undefined
+    const isMakeUp = context.makeUp !== undefined
     const all = checker.acknowledged(inventory, context)
-    const acknowledged = isHelper ? { ...all, lanes: [] } : all
-    const owners = [...(isHelper ? [] : [context.agent]), ...inheritedBy(work, context)]
+    const acknowledged = isMakeUp ? { ...all, lanes: [] } : all
+    const owners = [...(isMakeUp ? [] : [context.agent]), ...inheritedBy(work, context)]
     const orphans = checker.orphans(owners, inventory, work, context)
-    const scripts = isHelper ? [] : checker.scripts(inventory)
+    const scripts = isMakeUp ? [] : checker.scripts(inventory)
     const { runTag, agentTag } = putNames(context, context.agent)
 
     const puts = new OwnPuts(acknowledged)
-    if (this.#checks) await this.#readPuts(acknowledged, puts, checking)
-    this.#call = new RollCall(puts)
+    if (this.#isChecking) await this.#readPuts(acknowledged, puts, checking)
+    this.#rollCall = new RollCall(puts)
     this.#orphans = new OrphanCall(orphans, runTag)
 
     return {
       acknowledged,
-      memory: this.#call.memory,
+      memory: this.#rollCall.memory,
       orphans,
       orphanMemory: this.#orphans.memory,
       scripts,
       scriptMemory: new ScriptCall(scripts, agentTag).memory,
-      checks: this.#checks,
-      // The sample has said why there are no credentials.
+      checks: this.#isChecking,
+      // If credentials are missing, the read of the sample has already reported that.
       remote: await checker.settingsOf([...acknowledged.lanes, ...orphans], work).catch(() => null),
       lease: runtime.lease.end,
-      hasDamaged: 'damaged' in faultsAmong(this.#sample),
+      hasDamaged: 'damaged' in faultsAmong(this.#putReads),
     }
   }
 
@@ -105,17 +105,18 @@ export class CleanupCheck {
     const questions = prepared.map(
       (object): Question => ({ object, reads: object.contents === null ? 'size' : 'sample' }),
     )
-    this.#prepared = await this.#checker.readBack(questions, checking)
+    this.#preparedReads = await this.#checker.readBack(questions, checking)
   }
 
   async #readPuts(acknowledged: Acknowledged, puts: OwnPuts, checking: Checking): Promise<void> {
+    // Two counts say how many puts must exist: the names that lanes have noted, and the inventory's tally.
     const named = sum(puts.sure, ({ first, end, failed }) => end - first - failed.filter((one) => one >= first).length)
-    this.#expected = Math.max(named, putsLeftOf(storedPutsIn(this.#inventory), this.#stage.context.agent))
+    this.#expectedPuts = Math.max(named, putsLeftOf(storedPutsIn(this.#inventory), this.#stage.context.agent))
     this.#doubt = this.#doubtAbout(acknowledged)
 
     const questions = sampleOf(puts)
-    const needsListing = questions.length === 0 && this.#expected > 0
-    this.#sample = await (needsListing
+    const needsListing = questions.length === 0 && this.#expectedPuts > 0
+    this.#putReads = await (needsListing
       ? this.#checker.readBackListed(acknowledged, checking)
       : this.#checker.readBack(questions, checking))
   }
@@ -133,7 +134,7 @@ export class CleanupCheck {
   }
 
   /**
-   * Returns how many objects are missing that the lost agents had reported, of whose puts this agent takes care. It only counts on object
+   * Counts the puts that the listings lack, of the lost agents whose puts this agent deletes. It only counts on object
    * storage that this agent is known to share with them, and with the same credentials.
    */
   #missingOfLost(): number {
@@ -158,11 +159,11 @@ export class CleanupCheck {
 
   /** Returns the cleanup's result with the outcome of the check. */
   addTo(result: StageResult, { putNotes }: Launched, { hasFaults }: RunOptions): StageResult {
-    const call = this.#call
-    if (!this.#checks || (call === null && this.#prepared.length === 0)) return result
+    const call = this.#rollCall
+    if (!this.#isChecking || (call === null && this.#preparedReads.length === 0)) return result
 
     const { context } = this.#stage
-    const samples = [...this.#sample, ...this.#prepared]
+    const samples = [...this.#putReads, ...this.#preparedReads]
     const reads = [...samples, ...putNotes.flatMap((notes) => notes.reads)]
     const isRight = ({ outcome }: ReadBack): boolean => outcome === 'right'
 
@@ -176,7 +177,7 @@ export class CleanupCheck {
 
     const putCheck: PutCheck = {
       // No listing counts the prepared objects, so only those of the sample are known to be there.
-      expected: this.#expected + this.#prepared.filter(isRight).length,
+      expected: this.#expectedPuts + this.#preparedReads.filter(isRight).length,
       verified: samples.filter((read) => isRight(read) && read.hasContents === true).length,
       ...(doubt !== null && { doubt }),
       ...this.#checker.conclude(reads, counts, this.#inventory, context, hasFaults?.()),

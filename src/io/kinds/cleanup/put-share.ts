@@ -1,6 +1,8 @@
 /**
  * Shares the objects that this run has put among the agents and threads of a cleanup. Each agent deletes its own, because only it knows
  * that it has stopped putting. On object storage, the listing is divided too: see `PutRange`. Pure.
+ *
+ * A put has the path `[SHARD/]PREFIXobj_RUN_AGENT_…`, in which RUN and AGENT are hashes. `obj_RUN_AGENT_` is the tag of its agent.
  */
 
 import { isRemote } from '../../../shared/uri.ts'
@@ -16,7 +18,7 @@ const HEX_DIGITS = [...'0123456789abcdef']
 const SHARD = /^[0-9a-f]{2,}\//
 
 /**
- * - `own`: the tag of the agent, or of a lost one whose heir it is, in one folder or shard. For files, the whole folder: no part of it can be listed alone.
+ * - `own`: the tag of the agent, or of a lost one whose puts it deletes, in one folder or shard. Files can only be listed by whole folders.
  * - `orphans`: the tags of agents that the plan doesn't know, such as those of an earlier run.
  * - `rest`: shards that are too many for a listing each, and the subfolders that a stage chooses itself.
  */
@@ -29,8 +31,8 @@ export interface PutRange extends Owned {
   readonly id: number
   /** Chooses the thread. It is the same in all places, which may show the same objects through different hosts. */
   readonly group: number
-  /** A start of this path with which the range has no objects, so that the listing can jump past it. */
-  skips?(path: string): string | null
+  /** Returns a prefix of this path under which the range has no objects, so that the listing can jump past it. Null if there is none. */
+  prefixToSkip?(path: string): string | null
 }
 
 export interface PutPlace {
@@ -46,17 +48,17 @@ export class PutShare {
   readonly #all: readonly OwnedPuts[]
   /** How the names of this agent's puts start. */
   readonly #ownTag: string
-  /** That, and the same for the lost agents whose puts it deletes. */
+  /** That tag, and those of the lost agents whose puts this agent deletes. */
   readonly #ownTags: ReadonlySet<string>
-  /** The same for all members that put into these folders, and for the lost agents whose puts those delete. */
-  readonly #tags: ReadonlySet<string>
-  /** Those of them whose agents put into other folders. */
+  /** The tags that some member lists as its own. Objects with other tags are orphans. */
+  readonly #knownTags: ReadonlySet<string>
+  /** The known tags of agents that put through another target or endpoint. */
   readonly #tagsOfStrangers: ReadonlySet<string>
   /** This agent's position among those that see the same puts. */
   readonly #rank: Rank
   /** The folders in which each agent lists its own tag. */
   readonly #dirs: ReadonlySet<string>
-  /** Each agent then lists all shards, by their first digits. */
+  /** Whether there are too many shards for a listing each. Each agent then lists all shards, by their first digits. */
   readonly #hasManyShards: boolean
   #ids = 0
 
@@ -70,12 +72,12 @@ export class PutShare {
     const members = context.agents.filter((agent) => sharers.has(agent))
     // An agent with another target or endpoint may have this storage all the same, and must find its puts there.
     const strangers = context.agents.filter((agent) => !sharers.has(agent) && work.putWriters?.includes(agent))
-    const skipped = [...members, ...strangers, ...lostWithHeirs(work, context)]
+    const known = [...members, ...strangers, ...lostWithHeirs(work, context)]
     this.#ownTags = new Set(
       [context.agent, ...inheritedBy(work, context)].map((agent) => putNames(context, agent).agentTag),
     )
     this.#tagsOfStrangers = new Set(strangers.map((agent) => putNames(context, agent).agentTag))
-    this.#tags = new Set([this.#ownTag, ...skipped.map((agent) => putNames(context, agent).agentTag)])
+    this.#knownTags = new Set([this.#ownTag, ...known.map((agent) => putNames(context, agent).agentTag)])
     this.#rank = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : rankAmong(work.putSharers, context)
 
     this.#hasManyShards = (work.putShards ?? 1) > LISTED_SHARDS_MAX
@@ -84,8 +86,8 @@ export class PutShare {
     this.places = this.#all.map((puts) => ({
       puts,
       ranges: isRemote(puts.folder)
-        ? [...this.#own(puts), ...this.#orphans(puts), ...this.#rest(puts)]
-        : [this.#ofFiles(puts)],
+        ? [...this.#ownRanges(puts), ...this.#orphanRanges(puts), ...this.#restRanges(puts)]
+        : [this.#rangeOfFiles(puts)],
     }))
   }
 
@@ -99,15 +101,16 @@ export class PutShare {
     return task % this.#rank.agents === this.#rank.agentIndex
   }
 
-  #ofFiles(puts: OwnedPuts): PutRange {
+  #rangeOfFiles(puts: OwnedPuts): PutRange {
+    // An agent takes the files with its own tags, and a share of the orphans.
     return this.#range(puts, { kind: 'own', group: 0, start: '' }, (path) => {
       const name = nameIn(path)
       const tag = this.#tagAt(name, puts.prefix.length)
-      return this.#tags.has(tag) ? this.#ownTags.has(tag) : this.isDealt(hashText(name, 1))
+      return this.#knownTags.has(tag) ? this.#ownTags.has(tag) : this.isDealt(hashText(name, 1))
     })
   }
 
-  #own(puts: OwnedPuts): PutRange[] {
+  #ownRanges(puts: OwnedPuts): PutRange[] {
     return [...this.#ownTags].flatMap((tag) =>
       [...this.#dirs].map((dir, group) =>
         this.#range(puts, { kind: 'own', group, start: dir + puts.prefix + tag }, () => true),
@@ -116,27 +119,25 @@ export class PutShare {
   }
 
   /** Agents take different shards. Outside shards, they take different first digits of the tags. */
-  #orphans(puts: OwnedPuts): PutRange[] {
+  #orphanRanges(puts: OwnedPuts): PutRange[] {
     const ranges = [...this.#dirs].flatMap((dir, group) => {
       const before = dir + puts.prefix
-      const skips = (path: string): string | null => {
+      const prefixToSkip = (path: string): string | null => {
         const tag = this.#tagAt(path, before.length)
-        return this.#tags.has(tag) ? before + tag : null
+        return this.#knownTags.has(tag) ? before + tag : null
       }
-      const includes = (path: string): boolean => skips(path) === null && this.#taggedStart(puts, path) !== null
+      const includes = (path: string): boolean => prefixToSkip(path) === null && this.#taggedStart(puts, path) !== null
 
       const digits = dir === '' && this.#rank.agents > 1 ? HEX_DIGITS : ['']
       return digits.map((digit) =>
-        this.#range(puts, { kind: 'orphans', group, start: dir + puts.nameStart + digit, skips }, includes),
+        this.#range(puts, { kind: 'orphans', group, start: dir + puts.nameStart + digit, prefixToSkip }, includes),
       )
     })
     return ranges.filter((_, at) => this.isDealt(at))
   }
 
-  /**
-   * Outside shards, the agent that lists such a range deletes the objects of all agents in it, unless they may have storage of their own.
-   */
-  #rest(puts: OwnedPuts): PutRange[] {
+  /** Outside shards, the agent that lists such a range deletes the objects of all agents in it, unless they may have storage of their own. */
+  #restRanges(puts: OwnedPuts): PutRange[] {
     const { agent, unfinished = [] } = this.#context
     const starts = [...(this.#hasManyShards ? HEX_DIGITS : []), ...(puts.isDeep ? [''] : [])]
 
@@ -146,22 +147,22 @@ export class PutShare {
       // A late agent may have put more since the others listed their ranges.
       if (!isDealt && !isInShards && !unfinished.includes(agent)) return []
 
-      const skips = (path: string): string | null => this.#listedElsewhere(puts, path)
-      return this.#range(puts, { kind: 'rest', group, start, skips }, (path) => {
-        if (skips(path) !== null) return false
+      const prefixToSkip = (path: string): string | null => this.#listedElsewhere(puts, path)
+      return this.#range(puts, { kind: 'rest', group, start, prefixToSkip }, (path) => {
+        if (prefixToSkip(path) !== null) return false
         if (this.#hasManyShards && SHARD.test(path) !== isInShards) return false
 
         const tag = this.#tagAt(nameIn(path), puts.prefix.length)
         if (tag === this.#ownTag) return true
         // Each agent counts its own puts, so nobody else may delete them.
         if (isInShards || this.#work.sharing === 'isolated')
-          return this.#tags.has(tag) ? this.#ownTags.has(tag) : isDealt
+          return this.#knownTags.has(tag) ? this.#ownTags.has(tag) : isDealt
         return isDealt && !this.#tagsOfStrangers.has(tag)
       })
     })
   }
 
-  /** Like `#taggedStart`, also for the other places of puts within this one. */
+  /** Returns the prefix under which a range of `own` or `orphans` lists this path, also in a nested folder of puts. Null if none does. */
   #listedElsewhere({ folder }: OwnedPuts, path: string): string | null {
     for (const other of this.#all) {
       const subfolder = other.folder.slice(folder.length)

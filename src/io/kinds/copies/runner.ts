@@ -1,4 +1,4 @@
-/** Runs the three phases of a replay in a folder of its own. Their work is that of an execute stage with the field `replayed`. */
+/** Runs a replay in a folder of its own. Each step has three phases: it creates the log's objects, plays the log, and removes the objects. */
 
 import { IoError } from '../../../shared/io-errors.ts'
 import { isRemote } from '../../../shared/uri.ts'
@@ -44,7 +44,7 @@ interface Phase extends Stage<Work> {
 
 /** Keeps the steps that this process has begun. A cleanup deletes what is left in their folders: old versions, and the objects of lost agents. */
 class Steps implements KindState {
-  /** By the sequence of their first phase. */
+  /** By the sequence of their first phase. `step` is dropped when its removal begins, to free its memory. */
   readonly begun = new Map<number, { readonly phase: Phase; readonly folder: string; step: Step | null }>()
   readonly #runtime: PlanRuntime
 
@@ -118,7 +118,7 @@ async function runPlay(phase: Phase): Promise<StageResult> {
   return withPlayed(withCauses(result, [notDropped]), work, step)
 }
 
-/** An agent without operations only takes part in the start. */
+/** Runs this agent's operations of a phase. An agent without any only takes part in the start. */
 async function runScript(phase: Phase, script: Scripted | null): Promise<StageResult> {
   if (script !== null) return await runWorkload(script.work, phase, script)
 
@@ -126,7 +126,7 @@ async function runScript(phase: Phase, script: Scripted | null): Promise<StageRe
   return plainResult({ startedAt, endedAt: startedAt })
 }
 
-/** The check comes before the start: by then all agents have ended their play, and none deletes yet. */
+/** Checks the objects, and removes them. The check comes before the start, when all agents have ended their play and none deletes yet. */
 async function runRemoval(phase: Phase): Promise<StageResult> {
   const step = stepOf(phase)
   const { signal } = await phase.gate.released()
@@ -135,9 +135,10 @@ async function runRemoval(phase: Phase): Promise<StageResult> {
   const options = await phase.gate.start()
   return await runStage(options, async (startedAt) => {
     const removed = await remove(phase, step, options.signal)
+    const result = withRemoved(resultSince(startedAt), removed)
+    if (putCheck === null) return result
     // Agents that began earlier may have deleted its files.
-    const check = options.hasMissedStart === true ? { doubt: 'agent' } : putCheck
-    return { ...withRemoved(resultSince(startedAt), removed), ...(putCheck !== null && { putCheck: check ?? {} }) }
+    return { ...result, putCheck: options.hasMissedStart === true ? { doubt: 'agent' } : putCheck }
   })
 }
 

@@ -16,7 +16,10 @@ const [GET, PUT] = [OPS.indexOf('get'), OPS.indexOf('put')]
 /** Direct reads of multiples of this size work on nearly all file systems. */
 const USUAL_UNIT = 4096
 
-/** The agents that have begun a step keep their parts to its end. */
+/**
+ * A step plays several copies of a log, each in a folder. Objects are known by the number of their `name`. In each copy, one agent does
+ * all operations with the same `share`, and `rounds` says which. The agents that have begun a step keep their parts to its end.
+ */
 export class Step {
   readonly course: Course
   /** The plan's target, and the step's folder in it. */
@@ -30,6 +33,7 @@ export class Step {
   /** `played`: all of this agent's operations have ended, so what they have left is known. */
   state: 'begun' | 'played' = 'begun'
   readonly division: Division
+  /** A byte for each round and object. Lanes set it to 1 if a change of that object has failed. */
   readonly #unsure: SharedArrayBuffer
 
   constructor(course: Course, { base, directUnit }: CopiesSpec, folder: string, division: Division) {
@@ -51,6 +55,7 @@ export class Step {
     return kindOf(this.base) === 'files'
   }
 
+  /** Each object is a share of its own, except in a captured log, whose threads use the same files. */
   #shareOf(name: number): number {
     return this.course.log.calls === undefined ? name : 0
   }
@@ -72,7 +77,7 @@ export class Step {
       .keys()
       .filter((name) => before[name] !== ABSENT)
       .toArray()
-    const column = (size: number): SharedArrayBuffer => new SharedArrayBuffer(size * names.length)
+    const column = (bytesEach: number): SharedArrayBuffer => new SharedArrayBuffer(bytesEach * names.length)
     const puts = {
       ...{ count: names.length, names: log.names, warnings: [], ops: column(1), nameOf: column(4), bytes: column(8) },
       ...{ sizes: column(8), starts: column(8), after: column(4), shares: column(4) },
@@ -97,7 +102,7 @@ export class Step {
     return { bytes: sizes.reduce((sum, size) => sum + size, 0), inodes: sizes.length }
   }
 
-  /** `added`: what one copy adds to the storage. */
+  /** Returns this agent's part of a log, in the form that lanes take: see `LogPart`. `added`: what one copy adds to the storage. */
   #partOf(relative: ReplayLog, added: Space): LogPart {
     const { rounds } = this
     const log = { ...relative, names: { ...relative.names, bases: [this.uri] } }
@@ -107,13 +112,13 @@ export class Step {
     new Uint32Array(own).set(positions)
 
     const count = positions.reduce((sum, at) => sum + rounds.copiesOf(shares[at] ?? 0), 0)
-    const counters = log.calls === undefined ? 2 * log.names.count : log.calls.firsts.length
-    const ended = new SharedArrayBuffer(4 * counters * rounds.count)
+    const countersPerRound = log.calls === undefined ? 2 * log.names.count : log.calls.firsts.length
+    const ended = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * countersPerRound * rounds.count)
     const copies = { ...this.division, unsure: this.#unsure, growths: this.#growthsOf(log, added, count) }
     return { log, own, count, ended, copies, times: null }
   }
 
-  /** `count`: this agent's operations. */
+  /** Returns how much this agent's `count` operations add to the file system, for the watch on its free space. */
   #growthsOf(log: ReplayLog, added: Space, count: number): Copies['growths'] {
     if (!this.isOnFiles || count === 0) return []
 

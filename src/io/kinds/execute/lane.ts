@@ -53,8 +53,8 @@ const LATE_MS_MIN = 1000
 const LATE_SHARE_MIN = 0.1
 
 /**
- * Drives one lane of a workload: it chooses the next operation unless the C module runs the load, retries failed ones, and records each
- * outcome on the board. Times are by the thread's clock, ms.
+ * The lane calls `begin`, then `next` and `end` for each operation, then `last` for those after the load, and at last `finish` and `tidy`.
+ * Times are by the thread's clock, ms: the warm-up lasts until `measuredFrom`, and the measured time from there to `deadline`.
  */
 export class ExecuteLane implements Script {
   readonly #lane: LaneContext
@@ -74,18 +74,16 @@ export class ExecuteLane implements Script {
   readonly takesOne: boolean
   readonly wait = null
   heldUntil = 0
-  /** The chooser of each operation's object. */
   readonly #picker: Picker
   /** The failed operations to repeat after the load. Null unless the work asks for that. */
   readonly #lastLook: LastLook | null
   /** How many operations the lane takes from its allowance at once: all versions of an object, so that none is left half done. */
   readonly #takesAtOnce: number
   /** The operations that it has taken and not begun. */
-  #taken = 0
-  /** The sum of the weights of `#actions`. */
-  #weights = 0
+  #allowanceLeft = 0
+  #totalWeight = 0
   /** An operation that was chosen and waits for other lanes. */
-  #held: { readonly action: LaneAction; readonly op: Operation } | null = null
+  #blocked: { readonly action: LaneAction; readonly op: Operation } | null = null
   /** The limits on errors. Null if there are none, and before `begin`. */
   #limits: ErrorLimits | null = null
   measuredFrom = Number.NaN
@@ -114,7 +112,7 @@ export class ExecuteLane implements Script {
     this.#picker = new Picker(lane)
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
     this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
-    this.#weigh()
+    this.#sumWeights()
     const [position = -1, ...others] = lane.assignment.ops
     this.#takesAtOnce = others.length === 0 ? (work.ops[position]?.versions ?? 1) : 1
   }
@@ -144,9 +142,8 @@ export class ExecuteLane implements Script {
     return dueAt < this.measuredFrom && begunAt < this.warmUntil
   }
 
-  /** Updates `#weights` after a change of the actions. */
-  #weigh(): void {
-    this.#weights = this.#actions.reduce((sum, { weight }) => sum + weight, 0)
+  #sumWeights(): void {
+    this.#totalWeight = this.#actions.reduce((sum, { weight }) => sum + weight, 0)
   }
 
   /** Returns the next op of the log, or draws one by weight. Undefined if none is left. */
@@ -154,7 +151,7 @@ export class ExecuteLane implements Script {
     if (this.#replay !== null) return this.#replay.take(op)
     const actions = this.#actions
     if (actions.length === 1) return actions[0]
-    let left = this.#lane.random.fraction() * this.#weights
+    let left = this.#lane.random.fraction() * this.#totalWeight
     for (const action of actions) {
       left -= action.weight
       if (left < 0) return action
@@ -165,13 +162,13 @@ export class ExecuteLane implements Script {
   next(op: Operation, isAlone: boolean): Next {
     if (this.#actions.length === 0) return 'over'
     if (this.takesOne && !isAlone) return 'later'
-    this.heldUntil = this.#held === null ? this.#restsUntil() : 0
+    this.heldUntil = this.#blocked === null ? this.#restsUntil() : 0
     if (this.heldUntil > 0) return 'later'
 
-    const action = this.#held?.action ?? this.#choose(op)
+    const action = this.#blocked?.action ?? this.#choose(op)
     if (action === null) return 'over'
-    this.#held = this.#enter(action, op, isAlone) ? null : { action, op }
-    return this.#held === null ? 'ready' : 'later'
+    this.#blocked = this.#enter(action, op, isAlone) ? null : { action, op }
+    return this.#blocked === null ? 'ready' : 'later'
   }
 
   /** Returns until when a lane with a fixed rate takes no operation; 0 if it takes one now. */
@@ -183,11 +180,9 @@ export class ExecuteLane implements Script {
     return this.resumeAt > at ? Math.min(this.resumeAt, this.deadline) : 0
   }
 
-  /**
-   * Tries to take what a chosen operation needs to begin: its place at the op's gate, and a sample of the accelerators. False if it must
-   * wait.
-   */
+  /** Takes what a chosen operation needs to begin: its place at the op's gate, and a sample of the accelerators. False if it must wait. */
   #enter({ gate }: LaneAction, op: Operation, isAlone: boolean): boolean {
+    // Only set if the lane has a fixed rate, and the op has a `concurrency` of its own.
     const limitedPace = gate?.isAhead === false ? this.#pace : null
     // An operation that isn't due yet would take the place of one that is.
     if (limitedPace !== null && op.startAt > performance.now()) {
@@ -243,9 +238,9 @@ export class ExecuteLane implements Script {
     op.isWarm = this.#isInWarmup(dueAt ?? this.#pace?.nextDue ?? 0, performance.now())
     if (op.isWarm) return true
 
-    if (this.#taken === 0) this.#taken = take(allowance, this.#takesAtOnce)
-    if (this.#taken === 0) return false
-    this.#taken--
+    if (this.#allowanceLeft === 0) this.#allowanceLeft = take(allowance, this.#takesAtOnce)
+    if (this.#allowanceLeft === 0) return false
+    this.#allowanceLeft--
     return true
   }
 
@@ -271,13 +266,10 @@ export class ExecuteLane implements Script {
     this.#actions.length = 0
   }
 
-  /**
-   * Fills in an operation that follows the load: the close of the lane's files, then the repeats of failed operations. False if none is
-   * left.
-   */
+  /** Fills in an operation after the load: the close of the lane's files, then the repeats of failed operations. False if none is left. */
   last(op: Operation): boolean {
-    if (this.#held !== null) this.#pace?.noteUnsent(this.#held.op)
-    this.#held = null
+    if (this.#blocked !== null) this.#pace?.noteUnsent(this.#blocked.op)
+    this.#blocked = null
     return this.#close(op) || this.#lastLook?.next(op, this.deadline) === true
   }
 
@@ -335,6 +327,7 @@ export class ExecuteLane implements Script {
   end(op: Operation): number {
     const { recorder } = this.#lane
     const { action, begunAt, endedAt } = op
+    // Only the repeats after the load have no action.
     if (action === null) {
       this.#lastLook?.end(op)
       return 0
@@ -347,21 +340,21 @@ export class ExecuteLane implements Script {
     op.error ??= wrongSizeError(op)
     if (op.answer > op.ref.size && op.ref.size >= 0) op.error ??= ownTooLongError(op, this.#lane.job)
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
-    const again = op.error === undefined ? 0 : this.#repeatAt(op)
-    if (again > 0) return again
+    const retryAt = op.error === undefined ? 0 : this.#retryAt(op)
+    if (retryAt > 0) return retryAt
+
     if (op.step === 'write' && isPerformed) noteWritten(this.#lane, action.position, 1)
     else if (op.step === 'write') noteFailedWrite(this.#lane, action.position, op.item)
     this.#pace?.noteEnded(op)
     if (endedAt > this.deadline && !this.#isWarm(op) && !isStopped(this.#lane)) this.#noteLate(op, action)
-    if (op.step === 'bulk') this.#recordEach(op, action, from)
+    if (op.step === 'bulk') this.#recordEachDeleted(op, action, from)
     else this.#record(op, action, from)
     this.#accelerators?.arrive(op.item, endedAt - this.#lane.timing.startAt)
     action.gate?.leave(op)
     return 0
   }
 
-  /** Records each object of a bulk delete as an operation. */
-  #recordEach(op: Operation, action: Purpose, from: number): void {
+  #recordEachDeleted(op: Operation, action: Purpose, from: number): void {
     forEachDeleted(op, () => this.#record(op, action, from))
   }
 
@@ -393,7 +386,8 @@ export class ExecuteLane implements Script {
     }
     this.#replay?.noteEnd(op)
     logOperation(this.#lane, op, action.name, from, isWarm)
-    if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
+    if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane))
+      this.#applyErrorLimits(this.#limits, op, action)
   }
 
   /** Counts the names that a listing has returned, and the listings without any. */
@@ -415,7 +409,7 @@ export class ExecuteLane implements Script {
     if (begunAt < this.deadline) this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
     const stageMs = this.deadline - this.measuredFrom
     if (endedAt - this.deadline < Math.max(LATE_MS_MIN, LATE_SHARE_MIN * stageMs)) return
-    // It was only large.
+    // It has moved data for most of its time, so it was large, and didn't hang.
     if (movingMs > (endedAt - begunAt) / 2) return
 
     recorder.set(HEAD.LATE_MS, endedAt - begunAt)
@@ -438,7 +432,7 @@ export class ExecuteLane implements Script {
   }
 
   /** Counts an error against the limits: it ends the stage if there were too many, or lets the lane pause. */
-  #heed(limits: ErrorLimits, op: Operation, { name }: Purpose): void {
+  #applyErrorLimits(limits: ErrorLimits, op: Operation, { name }: Purpose): void {
     const pauseMs = limits.count(op.endedAt)
     if (pauseMs !== 'stop') {
       this.resumeAt = op.endedAt + pauseMs
@@ -450,7 +444,7 @@ export class ExecuteLane implements Script {
   }
 
   /** Returns when to retry a failed operation; 0 if there are no more attempts, or if there is no time for one. */
-  #repeatAt(op: Operation): number {
+  #retryAt(op: Operation): number {
     const { retries } = this.#work
     // A second read that is right would hide the wrong one.
     if (retries == null || hasWrongData(op) || op.isCalledOff || isStopped(this.#lane)) return 0
@@ -464,7 +458,7 @@ export class ExecuteLane implements Script {
   /** Stops choosing an op whose objects have run out. */
   #exhaust(action: LaneAction): void {
     this.#actions.splice(this.#actions.indexOf(action), 1)
-    this.#weigh()
+    this.#sumWeights()
     this.#warnRanOut(action)
   }
 
@@ -481,6 +475,7 @@ export class ExecuteLane implements Script {
     // At a fixed rate, a slow operation only costs work if the lanes haven't caught up by the end.
     const behindMs =
       this.#pace === null ? Number.POSITIVE_INFINITY : Math.max(0, Math.min(at, this.#pace.endsAt) - this.#pace.nextDue)
+    // The measured time begins later by what the last operation of the warm-up has cost.
     const lostMs = this.#isStepped ? 0 : Math.min(this.#warmOverMs, behindMs)
     recorder.set(HEAD.MEASURED_AT, this.measuredFrom + lostMs + timing.toEngineClock)
 
@@ -503,10 +498,7 @@ function keepsOrder({ assignment, entries }: LaneContext): boolean {
   return assignment.inJob.depth > 1 && entries.some(({ order }) => order === 'stretch')
 }
 
-/**
- * Returns the error for an operation that succeeded, but took too long. Its time is without the wait for the intended start, which isn't
- * the storage's fault.
- */
+/** Returns the error for a success that took too long. The wait for its due time doesn't count, because it isn't the storage's fault. */
 function timedOut({ begunAt, endedAt, movingMs }: Operation, limits: TimeLimits): IoError {
   const { opTimeoutMs } = limits
   const ms = endedAt - begunAt

@@ -84,6 +84,7 @@ async function watchLanes(load: LaunchedLoad, options: RunOptions): Promise<Stag
   const signal = withDeviceLoss(options.signal, workload)
   stage.runtime.listings.release(stage.context.sequence)
 
+  // At a fixed rate, the progress at half time shows whether the backlog grows.
   let halves: readonly Halfway[] = []
   const onHalfway = (leftMs: number): void => {
     halves = pacedGroups(launched).map(({ boards }) => ({ ...progressIn(boards), leftMs }))

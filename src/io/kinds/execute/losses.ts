@@ -50,13 +50,14 @@ export async function* lossesOfWorkload(
 
     for (const loss of unallowedLosses(op, runtime)) {
       const mayBeOwn = (namesFolders(op) || followsPuts) && isAllowed(loss.uri, runtime.containment)
-      // The stage itself needs no look at the folder: `checkListed` sees each name that it may destroy.
-      if (!mayBeOwn || (isAhead && (await meetsForeign(op, loss.uri, work, context, runtime)))) yield loss
+      if (!mayBeOwn) yield loss
+      // Only the check ahead looks into the folder. In the stage itself, `checkListed` sees each name that it may destroy.
+      else if (isAhead && (await meetsForeign(op, loss.uri, work, context, runtime))) yield loss
     }
   }
 }
 
-/** One for each folder in which an op that lists its objects must not meet foreign ones. */
+/** Returns what an op could destroy: a loss for each of its folders that `--allow` doesn't name. */
 function unallowedLosses(op: WorkloadOp, { containment }: PlanRuntime): Loss[] {
   const { destroys } = OPERATIONS[op.op]
   if (destroys === undefined) return []
@@ -69,10 +70,7 @@ function unallowedLosses(op: WorkloadOp, { containment }: PlanRuntime): Loss[] {
     .filter((loss) => !mayLose(loss, containment))
 }
 
-/**
- * Throws IoError NOT_ALLOWED if an op would overwrite or delete a listed object that the plan doesn't own, unless `--allow` permits that in
- * its folder.
- */
+/** Throws IoError NOT_ALLOWED if an op would overwrite or delete a listed object that the plan doesn't own, and `--allow` doesn't permit it. */
 export async function checkListed(
   op: WorkloadOp,
   objects: Pick<ListedObjects, 'listing' | 'folders'>,
@@ -86,7 +84,7 @@ export async function checkListed(
   for (const loss of losses) if (foreign.includes(loss.uri)) checkLoss(loss, runtime.containment)
 }
 
-/** A validation asks for each entry of each step, but one look is enough. */
+/** Tells whether a folder has something that the plan doesn't own. A validation asks many times, so `runtime.harmless` keeps each no. */
 async function meetsForeign(
   op: WorkloadOp,
   folder: string,
@@ -97,7 +95,7 @@ async function meetsForeign(
   const key = JSON.stringify([namesFolders(op) ? op.uris : folder, context.sequence])
   if (runtime.harmless.has(key)) return false
 
-  const { watched, access } = await listingOf(folder, work, runtime, runtime.lease)
+  const { watched, access } = await listingAccess(folder, work, runtime, runtime.lease)
   const { claims } = runtime.ownership(context)
   const { containment } = runtime
   const aliases = patternsOf(op).map((pattern) => pattern.folder)
@@ -109,7 +107,7 @@ async function meetsForeign(
   return isFound
 }
 
-async function listingOf(
+async function listingAccess(
   folder: string,
   work: ExecuteWork,
   runtime: PlanRuntime,
@@ -119,7 +117,7 @@ async function listingOf(
   return watchListing([folder], { work, containment: runtime.containment, remote }, runtime.closing, lease)
 }
 
-/** A log names each object, so it only destroys those that exist before it starts. */
+/** Yields the foreign objects that a replay would change. A log names each object, so only those count that exist before it starts. */
 async function* lossesOfReplay(
   work: ExecuteWork,
   spec: LoggedOps,
@@ -136,6 +134,7 @@ async function* lossesOfReplay(
     .read(spec, containment, work)
     // A log that only hangs may be there for its stage, which must not run unchecked.
     .catch((error) => (codeOf(error) === 'LANE_LOST' ? Promise.reject(error) : null))
+  // A log with `arrivals` is a trace, which only puts new objects.
   if (log === null || 'arrivals' in log) return
   // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
@@ -197,7 +196,7 @@ async function* filesAmong(
   }
 }
 
-/** If the system doesn't say, the file may exist. */
+/** Tells whether a file exists. After an unclear error, it is taken to exist. */
 function exists(file: string): Promise<boolean> {
   return lstat(fsPath(file)).then(
     () => true,
@@ -212,11 +211,12 @@ async function* objectsAmong(
   runtime: PlanRuntime,
   lease: Lease | null,
 ): AsyncGenerator<string> {
+  // Only the common prefix of the names is listed.
   let [start = ''] = changes.keys()
   await forEachInSlices(changes.keys(), (name) => {
     while (!name.startsWith(start) || !start.isWellFormed()) start = start.slice(0, -1)
   })
 
-  using reader = await openReader((await listingOf(base, work, runtime, lease)).access, runtime.closing)
+  using reader = await openReader((await listingAccess(base, work, runtime, lease)).access, runtime.closing)
   for await (const { names } of pagesIn(base, reader, { start })) yield* names.filter((name) => changes.has(name))
 }

@@ -127,7 +127,7 @@ async function armAndRun({ planned, lanes, missed, script }: Parts, stage: Stage
   let load = await launchLoad(opened, listings, lanes)
 
   const options = await gate.start()
-  // The lanes that wait have the times of the whole load.
+  // The stage starts late, and is shortened. The waiting lanes were given its full duration, so they are launched again.
   if (options.shortened !== undefined) {
     const { durationMs, warmupMs } = options.shortened
     const shorter = withVersionsBounded({ ...work, durationMs, warmupMs }, runtime.retention)
@@ -137,7 +137,7 @@ async function armAndRun({ planned, lanes, missed, script }: Parts, stage: Stage
   return await runLoad(load, await untilDue(opened, lanes, options), missed)
 }
 
-/** A script may have to wait for its time. The previous start was the same on all agents, so this one is too. */
+/** Waits until a script with `everyMs` is due, and returns the options with that start. All agents count from the same previous start. */
 async function untilDue(opened: Workload, lanes: LaneStage, options: RunOptions): Promise<RunOptions> {
   const { runtime } = lanes
   lanes.begin(options)

@@ -28,9 +28,9 @@ import { checkSpaceOfJob } from './space.ts'
 const run = promisify(execFile)
 
 /** The first version that writes the numbers of latencies. */
-const MIN = { major: 3, minor: 18 }
+const VERSION_MIN = { major: 3, minor: 18 }
 
-/** More files of a section are checked by their folders. */
+/** If a section has more files than this, only their folders are checked. */
 const CHECKED_MAX = 100
 
 /**
@@ -67,6 +67,7 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
     for (const one of folders) if (`${one}/`.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }
+  // The job may have had earlier groups. Seeds count on from their threads.
   const threadsBefore = (work.earlierNumjobs ?? []).reduce((sum, value) => sum + jobsIn(expanded(value, env)), 0)
   const seeded = sections.map((section) => withOwnSeed(section, threadsBefore))
   return { text, sections: seeded, threadsBefore, env, folder, isCurrentFolder: folder === containment.currentFolder }
@@ -137,14 +138,15 @@ async function versionOf(env: PlacedJob['env'], signal: AbortSignal): Promise<st
     throw new IoError('COMMAND_FAILED', text, { cause: error })
   }
   const [major, minor] = /^fio-(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? []
-  if (major !== undefined && minor !== undefined && (major - MIN.major || minor - MIN.minor) < 0) {
-    const text = `${version} on this host is too old: install fio ${MIN.major}.${MIN.minor} or later`
+  if (major === undefined || minor === undefined) return version
+  if (major < VERSION_MIN.major || (major === VERSION_MIN.major && minor < VERSION_MIN.minor)) {
+    const text = `${version} on this host is too old: install fio ${VERSION_MIN.major}.${VERSION_MIN.minor} or later`
     throw new IoError('COMMAND_FAILED', text)
   }
   return version
 }
 
-/** fio doesn't know it, so it ends after it has accepted all sections before, and starts nothing. */
+/** An option that fio doesn't know, for the end of a job. If fio complains about it, it has accepted all others, and started nothing. */
 const UNKNOWN_OPTION = 'end_of_check'
 
 /** fio checks the options of the job, also those that contradict each other. */

@@ -28,31 +28,38 @@ const NO_LATENCY: FioLatency = { min: 0, max: 0, mean: 0, N: 0, bins: {} }
 /** Returns the count, bytes, runtime and latencies of each kind of operation that a fio job has done so far, also during its ramp time. */
 export function opsOf(job: FioJobFigures): OpFigures[] {
   const { ioengine, verify_only } = job['job options']
-  const engine = datalessEngine(ioengine)
   // With verify_only, fio counts the writes that it only pretends to do.
   const performed = TRANSFERS.filter((op) => op !== 'write' || verify_only !== '1')
   const transfers = performed.map((op): OpFigures => {
     const { total_ios: count, io_bytes: bytes, runtime: runtimeMs, lat_ns: latency } = job[op]
-    if (engine === undefined) return { op, count, bytes, runtimeMs, latency }
-    if (engine.hasNoOps) return { op, count: 0, bytes: 0, runtimeMs, latency: NO_LATENCY }
-    const real = op === 'trim' && engine.on === undefined ? op : (engine.op ?? op)
-    return { op: real, count: engine.on === undefined ? count : latency.N, bytes: 0, runtimeMs, latency }
+    return correctedForEngine({ op, count, bytes, runtimeMs, latency }, ioengine)
   })
   const runtimeMs = Math.max(...transfers.map((one) => one.runtimeMs))
   const { lat_ns: latency } = job.sync
   return [...transfers, { op: 'sync', count: latency.N, bytes: 0, runtimeMs, latency }]
 }
 
+/** Corrects the figures of an engine that moves no data, such as `filestat`. fio reports its work as transfers of blocks. */
+function correctedForEngine(reported: OpFigures, ioengine: string | undefined): OpFigures {
+  const dataless = datalessEngine(ioengine)
+  if (dataless === undefined) return reported
+  if (dataless.hasNoOps) return { ...reported, count: 0, bytes: 0, latency: NO_LATENCY }
+
+  const op = dataless.op ?? reported.op
+  // For an operation on a whole file or folder, fio counts many blocks, but only one latency.
+  const isOnWholeFiles = dataless.on !== undefined
+  if (isOnWholeFiles) return { ...reported, op, count: reported.latency.N, bytes: 0 }
+  return { ...reported, op: reported.op === 'trim' ? 'trim' : op, bytes: 0 }
+}
+
+/** `0`, `0s` and `0ms` mean no ramp time. */
 const hasRamp = (job: FioJobFigures): boolean => !/^0\D*$/.test(job['job options'].ramp_time ?? '0')
 
 /** fio counts the operations of a ramp time until it ends, but records no latencies. */
 const isInRamp = (job: FioJobFigures): boolean =>
   hasRamp(job) && TRANSFERS.every((op) => job[op].lat_ns.N === 0) && TRANSFERS.some((op) => job[op].total_ios > 0)
 
-/**
- * Returns the count, bytes, runtime and latencies of each kind of operation, like `opsOf`. But a job that is still in its ramp time counts
- * as having done nothing.
- */
+/** Like `opsOf`, but a job that is still in its ramp time counts as having done nothing. */
 export function measuredOpsOf(job: FioJobFigures): OpFigures[] {
   return isInRamp(job) ? opsOf(job).map((one) => ({ ...one, count: 0, bytes: 0, runtimeMs: 0 })) : opsOf(job)
 }
@@ -67,18 +74,13 @@ export function runtimeOf(job: FioJobFigures): number {
   return longestOf(write.filter(({ op }) => op !== 'sync')) + longestOf(read)
 }
 
-/**
- * Converts fio's figures of one section to the result's statistics: an entry for each operation that did something or failed. `span`: its
- * measured time, if known. `bits`: see `encodeRounded`.
- */
+/** Returns an entry for each operation of a section that ran or failed. `span`: its measured time, if known. `bits`: see `encodeRounded`. */
 export function statsOf(job: FioJobFigures, span?: Span, bits = 0): OpStats[] {
   const ops = measuredOpsOf(job)
-  // Threads that start one after another take longer than fio says.
-  const laterMs = span === undefined ? 0 : span.ms - runtimeOf(job)
   const failed = job.error === 0 ? undefined : failedOf(job, ops)
 
   return ops.flatMap((figures): OpStats[] => {
-    const { op, runtimeMs, latency } = figures
+    const { op, latency } = figures
     const errors = figures === failed ? Math.max(1, job.total_err ?? 1) : 0
     if (figures.count === 0 && errors === 0) return []
 
@@ -87,10 +89,8 @@ export function statsOf(job: FioJobFigures, span?: Span, bits = 0): OpStats[] {
     const share = count === figures.count ? 1 : count / figures.count
     const bytes = Math.round(share * figures.bytes)
 
-    const pass = span && passOf(job, op, span, laterMs)
     const times = {
-      seconds: (pass === undefined ? runtimeMs + laterMs : (span?.ms ?? 0)) / 1000,
-      ...(pass && { pass }),
+      ...durationOf(job, figures, span),
       totalNs: share * latency.mean * latency.N,
       minNs: latency.min,
       maxNs: latency.max,
@@ -100,13 +100,23 @@ export function statsOf(job: FioJobFigures, span?: Span, bits = 0): OpStats[] {
   })
 }
 
-/** The time of one kind of operation in a section that has read its blocks back: writes begin it, and reads end it. */
-function passOf(job: FioJobFigures, op: MeasuredOp, section: Span, laterMs: number): Span | undefined {
+/** Returns the time by which the rate of one kind of operation is computed. `span`: the time of its section, as Paceline has measured it. */
+function durationOf(job: FioJobFigures, { op, runtimeMs }: OpFigures, span?: Span): Pick<OpStats, 'seconds' | 'pass'> {
+  if (span === undefined) return { seconds: runtimeMs / 1000 }
+
+  // Threads that start one after another take this much longer than fio says.
+  const staggerMs = span.ms - runtimeOf(job)
+  const pass = passOf(job, op, span, staggerMs)
+  return pass === undefined ? { seconds: (runtimeMs + staggerMs) / 1000 } : { seconds: span.ms / 1000, pass }
+}
+
+/** If a section writes its blocks and then verifies them, returns the part of its time that an operation took: the start, or the end. */
+function passOf(job: FioJobFigures, op: MeasuredOp, section: Span, staggerMs: number): Span | undefined {
   const hasPass = (job['job options'].verify_pass ?? 'none') !== 'none' && job.read.total_ios > 0
   const runtimeMs = job[op === 'read' || op === 'trim' ? op : 'write'].runtime
   if (!hasPass || runtimeMs === 0) return undefined
 
-  const ms = Math.min(section.ms, runtimeMs + laterMs)
+  const ms = Math.min(section.ms, runtimeMs + staggerMs)
   return { fromMs: section.fromMs + (op === 'read' ? section.ms - ms : 0), ms }
 }
 
@@ -128,10 +138,7 @@ const binsOf = ({ bins }: FioLatency): Float64Array => countsOf(Object.entries(b
 /** fio counts all longer latencies in the bin that ends here. */
 const LAST_BIN_END_NS = 2 ** 34
 
-/**
- * Returns the warnings about fio's figures: percentiles that are cut off, engines that move no data, and jobs that ended in their ramp
- * time. Null entries mean nothing.
- */
+/** Warns of percentiles that are cut off, engines that move no data, and jobs that ended in their ramp time. Ignore null entries. */
 export function notesOf(document: FioDocument): (AgentCause | null)[] {
   const ofJobs = document.jobs.flatMap((figures) => {
     const { ioengine: engine = '' } = figures['job options']
@@ -179,6 +186,9 @@ export function etaOf({ jobs }: FioDocument): number | null {
   return isKnown ? longest : null
 }
 
+/** One counter of a reading's coarse histogram covers this many of a full one. */
+const COARSE_WIDTH = 8
+
 function readingOf(job: FioJobFigures): CounterReading {
   const groups = emptyReading()
   for (const { op, count, bytes, latency } of opsOf(job)) {
@@ -188,13 +198,14 @@ function readingOf(job: FioJobFigures): CounterReading {
     group.bytes += bytes
     group.ns += latency.mean * latency.N
     for (const [ns, times] of Object.entries(latency.bins)) {
-      const at = histogramIndex(Math.min(Number(ns), HISTOGRAM_MAX_NS)) >> 3
+      const at = Math.floor(histogramIndex(Math.min(Number(ns), HISTOGRAM_MAX_NS)) / COARSE_WIDTH)
       group.counts[at] = (group.counts[at] ?? 0) + times
     }
   }
   return groups
 }
 
+/** A report without new operations gets no sample if it comes this soon after the one before, as fio's last report does. */
 const SHORT_SECONDS = 0.4
 
 /** Measured time of a job so far, in seconds. fio records no latencies during a ramp time. */
@@ -203,10 +214,7 @@ function measuredSeconds(job: FioJobFigures): number {
   return Math.max(0, ...measured.map((op) => job[op].runtime)) / 1000
 }
 
-/**
- * Turns fio's reports into samples for the timeline. fio's counters only grow, so a sample is the difference between two reports. They
- * start again after a ramp time.
- */
+/** Makes a sample for the timeline from the difference between two reports. fio's counters only grow, but restart after a ramp time. */
 export class FioSamples {
   #before: readonly CounterReading[] = []
   #second = 0
@@ -214,10 +222,7 @@ export class FioSamples {
   /** Positions of jobs whose ramp time is over. */
   readonly #ramped = new Set<number>()
 
-  /**
-   * Returns the sample since the previous report; null if that was just now, and nothing has happened since. `second`: time since the start
-   * of the stage.
-   */
+  /** Returns the sample since the previous report, or null: see SHORT_SECONDS. `second`: time since the start of the stage. */
   next(document: FioDocument, second: number): PerfSample | null {
     const sum = emptyReading()
     const readings = document.jobs.map(readingOf)
@@ -226,12 +231,14 @@ export class FioSamples {
       const [now, before] = [readings[at], this.#before[at]]
       if (now === undefined) continue
       const isRamping = hasRamp(job) && !this.#ramped.has(at)
-      const measured = isRamping ? measuredSeconds(job) : 0
-      if (measured > 0) {
-        // What the job did between the last document and the end of its ramp time is unknown, so the rest stands for it.
+      const secondsAfterRamp = isRamping ? measuredSeconds(job) : 0
+      if (secondsAfterRamp > 0) {
+        // The ramp time has just ended, and fio has reset its counters. They are scaled up to the whole interval: times 4 after 0.25 of 1 s.
+        const scale = Math.max(1, (second - this.#second) / secondsAfterRamp)
         this.#ramped.add(at)
-        addReading(sum, now, Math.max(1, (second - this.#second) / measured))
+        addReading(sum, now, scale)
       } else {
+        // Adds `now` minus `before`.
         addReading(sum, now, 1)
         if (before !== undefined) addReading(sum, before, -1)
       }
@@ -241,7 +248,6 @@ export class FioSamples {
     const interval = intervalOf([{ name: '', groups: sum, errors: Math.max(0, errors - this.#errors) }])
     this.#before = readings
     this.#errors = errors
-    // fio's last report follows soon after the one before.
     if (interval.ops === 0 && interval.errors === 0 && second - this.#second < SHORT_SECONDS) return null
     this.#second = second
     return { second: Math.round(second * 10_000) / 10_000, ...interval, warm, cpu: null }

@@ -29,7 +29,8 @@ const REPEAT_SECONDS = 3
 /** Each report gets an edition. If the next report is this late, an edition goes out without it, ms. */
 const LATE_REPORT_MS = 200
 
-const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, row: undefined, host: undefined }
+/** The rates of a repeated report. */
+const NO_RATES = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, row: undefined, host: undefined }
 
 /** Starts meters. The returned function reads them. */
 export type StartMeters = () => () => Partial<StageResult>
@@ -44,7 +45,6 @@ export interface MeteredJob {
   readonly host: HostMeter
 }
 
-/** Follows the reports of a running fio, and turns them into live progress, results so far and the stage's final result. */
 export class FioMeter {
   readonly #job: MeteredJob
   readonly #options: RunOptions
@@ -55,7 +55,7 @@ export class FioMeter {
   readonly #ticker: NodeJS.Timeout
   /** The host's counters at the end of the last sample. */
   #hostBefore: HostReading
-  #last: StageProgress = NOT_BEGUN
+  #lastProgress: StageProgress = NOT_BEGUN
 
   /** Watches until `finish`. */
   constructor(job: MeteredJob, options: RunOptions) {
@@ -78,7 +78,7 @@ export class FioMeter {
 
   /** All operations up to the last report. */
   get ops(): number {
-    return this.#last.ops
+    return this.#lastProgress.ops
   }
 
   finish(end: FioEnd): StageResult {
@@ -86,7 +86,7 @@ export class FioMeter {
     return { ...this.#result(resultSince(this.#job.startedAt), end, 0), fioJson: shownJson(end.json) }
   }
 
-  /** Its age says how much work may be missing. */
+  /** Returns the empty edition that stands until fio's first report. Its age says how much work may be missing. */
   #beforeReports(): StageResult {
     const { startedAt } = this.#job
     return withSoFar(plainResult({ startedAt, endedAt: startedAt }), { ageMs: Math.round(now() - startedAt) })
@@ -106,8 +106,8 @@ export class FioMeter {
 
   /** `bits`: see `encodeRounded`. */
   #result(plain: StageResult, end: FioEnd, bits: number): StageResult {
-    const figures = measured(plain, end, this.#job, bits)
-    // Rare reports can't tell a pause from a slow operation, and one without operations shows neither.
+    const figures = withFigures(plain, end, this.#job, bits)
+    // A slow job reports rarely, so a long latency may or may not have been a pause. Then, and without operations, pauses stay unknown.
     const seesPauses = end.document?.jobs
       .flatMap(opsOf)
       .every(({ latency }) => !this.#job.run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
@@ -129,7 +129,8 @@ export class FioMeter {
   #tick(): void {
     const seconds = (now() - this.#job.startedAt) / 1000
     this.#stalls.tick(now())
-    if (seconds - this.#last.seconds >= REPEAT_SECONDS) this.#report({ ...this.#last, ...STILL, seconds })
+    if (seconds - this.#lastProgress.seconds >= REPEAT_SECONDS)
+      this.#report({ ...this.#lastProgress, ...NO_RATES, seconds })
   }
 
   #read(document: FioDocument, at: number): void {
@@ -143,11 +144,11 @@ export class FioMeter {
     const sample = { ...ofFio, ...host.between(this.#hostBefore, host.read()) }
     this.#hostBefore = host.latest
 
-    const length = seconds - this.#perf.until
     const from = this.#perf.until
+    const length = seconds - from
     this.#options.onSample?.({ ...sample, from })
     this.#perf.add(sample)
-    const left = etaOf(document)
+    const secondsLeft = etaOf(document)
     this.#report({
       seconds,
       ...totalsOf(document),
@@ -155,14 +156,14 @@ export class FioMeter {
       bytesPerSecond: sample.bytes / length,
       p99Ns: sample.p99Ns,
       row: { ...ofFio, from },
-      done: left === null ? null : seconds / (seconds + left),
+      done: secondsLeft === null ? null : seconds / (seconds + secondsLeft),
       latencies: latenciesOf(document),
       host: host.recent(),
     })
   }
 
   #report(progress: StageProgress): void {
-    this.#last = progress
+    this.#lastProgress = progress
     this.#options.onProgress?.(progress)
   }
 }
@@ -191,12 +192,13 @@ export class DelayedMeters {
 }
 
 /** Adds fio's figures and those of the host's meters to a result. */
-function measured(result: StageResult, end: FioEnd, { sections, meters }: MeteredJob, bits: number): StageResult {
+function withFigures(result: StageResult, end: FioEnd, { sections, meters }: MeteredJob, bits: number): StageResult {
   const { document, messages, output, exitCode } = end
   const { traffic: ofHost, ...metered } = meters.read()
   const ended = { ...result, ...metered, exitCode, output }
   if (document === null) return ended
 
+  // A span says when one section was measured. A load is a set of sections that results show together.
   const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
   const loads = loadsOf(sections, document)
   const stats = document.jobs.flatMap((job) => {
@@ -215,6 +217,7 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
   // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
   const seconds = spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans)
   const traffic = ofHost && spans && trafficOfSpans(ofHost, spans, meters.sinceMs)
+  // With `pre_read`, a section's measured time begins at an unknown moment after the gate.
   const hasHiddenStarts = sections.length > 1 && sections.some((section) => isOn(section, 'pre_read'))
   const parts = spans?.map(({ job, beganMs, ms }) => ({ name: job.jobname.slice(0, 1000), afterMs: beganMs, ms }))
 
@@ -243,10 +246,7 @@ function failureOf(
   return { op, reason, class: errorClass, ...origin, count: errors }
 }
 
-/**
- * Picks the line of fio's messages that says why it failed: the first that looks like an error, because fio prints the cause first, then
- * its consequences.
- */
+/** Picks the line that says why fio failed: the first that looks like an error, because fio prints the cause before its consequences. */
 export function reasonIn(messages: readonly string[]): string {
   return (
     messages.find((line) => /error|fail|bad |cannot|not |need to/i.test(line)) ?? messages[0] ?? 'it gave no reason'

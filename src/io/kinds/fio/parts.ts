@@ -43,16 +43,17 @@ const UNREADABLE = 'fio ended without results that Paceline can read: check "fio
 
 /** Runs the fio jobs of one plan: it lays out their files, starts them at the common start, and deletes the files in a cleanup. */
 export class FioStages {
+  /** Tells the other agents which files fio creates, so that they can delete them if this agent is lost. */
   readonly notes: FileNotes
   readonly #runtime: PlanRuntime
-  /** Files that didn't exist before fio created them. */
-  readonly #made = new Set<string>()
-  readonly #madeFolders = new Set<string>()
+  readonly #createdFiles = new Set<string>()
+  readonly #createdFolders = new Set<string>()
   /** Files that the user has named, and that fio has created in this run or an earlier one. */
-  readonly #named = new Set<string>()
+  readonly #userNamedFiles = new Set<string>()
   /** The layouts that a former process or attempt may have begun, and hasn't reported. */
   readonly #unreported: { readonly work: FioWork; readonly context: StageContext }[] = []
-  readonly #ends: FileEnds
+  /** Records how each job has left its files. */
+  readonly #fileEnds: FileEnds
   readonly #clock = new JobClock()
   #atGate: FioRun | null = null
   /** The last job that has passed the gate. */
@@ -63,12 +64,12 @@ export class FioStages {
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
     this.notes = new FileNotes(runtime.channel, runtime.containment)
-    this.#ends = new FileEnds(runtime.channel)
+    this.#fileEnds = new FileEnds(runtime.channel)
   }
 
   /** Files that fio has created in this plan, also for the former processes of this agent. */
   madeBy(agent: string): string[] {
-    return [...this.#made, ...this.notes.leftBy(agent)]
+    return [...this.#createdFiles, ...this.notes.leftBy(agent)]
   }
 
   /** Tells whether an earlier run has left this file, or another agent of this one has created it. */
@@ -85,20 +86,20 @@ export class FioStages {
   /** Notes which files a job may change before it starts, and which of those with a user's names are fio's. */
   #beginRecord({ sections }: PlacedJob, { agent }: StageContext): void {
     const isOwn = (file: string): boolean =>
-      this.#made.has(file) || orElse(() => this.isRecorded(file, statSync(file)), false)
+      this.#createdFiles.has(file) || orElse(() => this.isRecorded(file, statSync(file)), false)
     const named = sections.filter((section) => !isNamedByFio(section)).flatMap(({ files }) => files)
-    for (const file of new Set(named)) if (isOwn(file)) this.#named.add(file)
+    for (const file of new Set(named)) if (isOwn(file)) this.#userNamedFiles.add(file)
 
     const changed = sections.flatMap((section) =>
-      section.files.filter((file) => this.#made.has(file) || this.#named.has(file) || writes(section)),
+      section.files.filter((file) => this.#createdFiles.has(file) || this.#userNamedFiles.has(file) || writes(section)),
     )
     const files = [...new Set(changed)].filter((file) => !namesDevice(file))
-    this.#ends.begin(files, agent)
+    this.#fileEnds.begin(files, agent)
   }
 
   /** Records how fio has left its files. After a failure or an abort, the storage gets little time for that. */
   recordEnd(isHealthy: boolean): Promise<void> {
-    return this.#ends.end(isHealthy ? this.#patience.silenceMs : PATIENCE_MS)
+    return this.#fileEnds.end(isHealthy ? this.#patience.silenceMs : PATIENCE_MS)
   }
 
   /** The job that was laid out last. */
@@ -147,12 +148,12 @@ export class FioStages {
    */
   adopt({ sections }: PlacedJob, created: number, { agent }: StageContext): void {
     const files = new Set(sections.flatMap((section) => section.files).filter((file) => !namesDevice(file)))
-    const unknown = [...files].filter((file) => !this.#made.has(file))
-    this.#ends.adopt([...files], agent)
+    const unknown = [...files].filter((file) => !this.#createdFiles.has(file))
+    this.#fileEnds.adopt([...files], agent)
     if (created !== unknown.length) return
 
     const overwritten = this.notes.overwritten()
-    for (const file of unknown) if (!overwritten.has(file)) this.#made.add(file)
+    for (const file of unknown) if (!overwritten.has(file)) this.#createdFiles.add(file)
   }
 
   /** Notes that a former process or attempt may have begun this layout, and hasn't reported its end. */
@@ -182,14 +183,7 @@ export class FioStages {
 
       await holdDevicesOf(job, context, devices)
       devices.tell(context.agent)
-      const missing = missingFilesOf(job)
-      this.notes.tellNew(missing, context, this.#followsGap(job, context))
-      for (const file of missing) this.#made.add(file)
-      this.#beginRecord(job, context)
-      // fio creates them for names with a slash.
-      for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
-        for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
-      }
+      const missing = this.#noteNewFiles(job, context)
       this.#job = job
       this.#patience = patienceOf(work)
       const run = new FioRun(job)
@@ -204,11 +198,24 @@ export class FioStages {
         throw new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn((await run.stop()).messages)}`)
       }
       this.#atGate = run
-      widenModes([...this.#madeFolders, ...missing])
+      widenModes([...this.#createdFolders, ...missing])
       this.notes.tellTimes(job, context.agent)
       const result = resultSince(startedAt)
       return { ...result, objects: { ...result.objects, created: missing.filter(existsSync).length } }
     })
+  }
+
+  /** Notes the files and folders that fio is about to create, so that a cleanup deletes them. Returns the files. */
+  #noteNewFiles(job: PlacedJob, context: StageContext): string[] {
+    const missing = missingFilesOf(job)
+    this.notes.tellNew(missing, context, this.#mayHaveUnnotedFiles(job, context))
+    for (const file of missing) this.#createdFiles.add(file)
+    this.#beginRecord(job, context)
+    // fio creates them for names with a slash.
+    for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
+      for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#createdFolders.add(one)
+    }
+    return missing
   }
 
   /** Takes fio to the gate in a process that has replaced a lost one. Throws IoError. */
@@ -313,16 +320,16 @@ export class FioStages {
 
   /** Deletes the files that fio created in this plan. */
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
-    const removal = new FileRemoval(this.#runtime, this.watchOf(signal), this.#ends.known)
-    const folders = [...this.#made].map((file) => path.dirname(file))
-    const untold = this.#takeUntoldFiles()
-    return removal.watched([...folders, ...untold.map((file) => path.dirname(file))], async () => {
-      const failure = await removal.remove([...this.#made], [...this.#madeFolders])
-      this.#made.clear()
-      this.#madeFolders.clear()
+    const removal = new FileRemoval(this.#runtime, this.watchOf(signal), this.#fileEnds.known)
+    const folders = [...this.#createdFiles].map((file) => path.dirname(file))
+    const unnoted = this.#takeUnnotedFiles()
+    return removal.watched([...folders, ...unnoted.map((file) => path.dirname(file))], async () => {
+      const failure = await removal.remove([...this.#createdFiles], [...this.#createdFolders])
+      this.#createdFiles.clear()
+      this.#createdFolders.clear()
       const inherited = await this.notes.removeInherited(removal, context, failure)
 
-      for (const file of untold) {
+      for (const file of unnoted) {
         if ((await removal.look(file)) === null) continue
         const left = causeOf('FIO_FILES_LEFT', { owner: context.agent })
         return { ...inherited, notes: [...(inherited.notes ?? []), left] }
@@ -332,16 +339,16 @@ export class FioStages {
   }
 
   /** Tells whether a former try of this layout may have created some of the job's files, and has left no note. */
-  #followsGap({ sections }: PlacedJob, context: StageContext): boolean {
+  #mayHaveUnnotedFiles({ sections }: PlacedJob, context: StageContext): boolean {
     const wasBegun = this.#unreported.some((one) => one.context.sequence === context.sequence)
     if (!wasBegun || this.notes.wasTold(context)) return false
     return sections.some(({ files }) => files.some((file) => !namesDevice(file) && existsSync(file)))
   }
 
   /** Returns the files of the layouts whose notes may have been lost with their processes. Nobody knows whether fio has created them. */
-  #takeUntoldFiles(): string[] {
-    const untold = this.#unreported.splice(0).filter(({ context }) => !this.notes.wasTold(context))
-    const sections = untold.flatMap(({ work, context }) =>
+  #takeUnnotedFiles(): string[] {
+    const unnoted = this.#unreported.splice(0).filter(({ context }) => !this.notes.wasTold(context))
+    const sections = unnoted.flatMap(({ work, context }) =>
       orElse(() => placeJob(work, context, this.#runtime.containment).sections, []),
     )
     return sections.flatMap(({ files }) => files).filter((file) => !namesDevice(file))
@@ -359,6 +366,6 @@ export class FioStages {
   /** Ends fio, and remembers the files that stay for the next run. */
   async close(): Promise<void> {
     await this.#stop()
-    if (this.#named.size > 0) await waitBriefly(keepFiles(this.#named, this.#ends.known))
+    if (this.#userNamedFiles.size > 0) await waitBriefly(keepFiles(this.#userNamedFiles, this.#fileEnds.known))
   }
 }

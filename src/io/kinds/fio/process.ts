@@ -1,4 +1,9 @@
-/** Runs one fio process that waits at the gate. */
+/**
+ * Runs one fio process whose threads wait at the gate (gate.ts). They talk to this process through a temporary folder:
+ * 1. A thread that reaches the gate appends a line with the position of its section to the file `came`, and blocks on a FIFO.
+ * 2. At the common start, `open` writes the file `opened`, and opens each FIFO when its sections are due.
+ * 3. A thread that leaves the gate creates `gone/SECTION.PID`. The times of these files say when each section began.
+ */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -64,7 +69,7 @@ export interface FioEnd {
   readonly departures: ReadonlyMap<number, readonly number[]>
 }
 
-/** Runs one fio process. fio creates its files, its threads wait at the gate until `open`, and its reports go to `onDocument`. */
+/** fio creates its files, its threads wait at the gate until `open`, and its reports go to `onDocument`. */
 export class FioRun {
   /** Resolves when fio has ended for any reason. */
   readonly ended: Promise<FioEnd>
@@ -81,15 +86,14 @@ export class FioRun {
   readonly #fifos: number[] = []
   readonly #timers: NodeJS.Timeout[] = []
   /** Resolves when the process has ended or is abandoned: to null, or to the error if it couldn't be started. */
-  readonly #gone = Promise.withResolvers<unknown>()
+  readonly #exited = Promise.withResolvers<unknown>()
   #isOver = false
-  #departed: FioEnd['departures'] = new Map()
-  /** When the first thread arrived at the gate. */
-  #firstAt: number | null = null
+  #knownDepartures: FioEnd['departures'] = new Map()
+  #firstArrivalAt: number | null = null
   #document: FioDocument | null = null
-  /** A thread may do nothing for seconds, and a report waits for it. */
+  /** Whether a thread may do nothing for seconds. A report would wait for it. */
   readonly isSlow: boolean
-  #report: NodeJS.Timeout | undefined
+  #reportTimer: NodeJS.Timeout | undefined
 
   /** Starts fio. Throws IoError COMMAND_FAILED if it can't be started. */
   constructor(job: PlacedJob) {
@@ -144,10 +148,10 @@ export class FioRun {
     }
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => this.#output.add(text))
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#errors.add(text))
-    this.#child.once('exit', () => clearTimeout(this.#report))
-    this.#child.once('error', this.#gone.resolve)
-    this.#child.once('close', () => this.#gone.resolve(null))
-    const failure = await this.#gone.promise
+    this.#child.once('exit', () => clearTimeout(this.#reportTimer))
+    this.#child.once('error', this.#exited.resolve)
+    this.#child.once('close', () => this.#exited.resolve(null))
+    const failure = await this.#exited.promise
     this.#isOver = true
     this.#endGuard(true)
     for (const timer of this.#timers) clearTimeout(timer)
@@ -162,7 +166,7 @@ export class FioRun {
   /** Returns the state of the process at this moment, with fio's last report. */
   soFar(): FioEnd {
     // The gate's folder goes when fio ends.
-    this.#departed = orElse(() => this.#departures(), this.#departed)
+    this.#knownDepartures = orElse(() => this.#departures(), this.#knownDepartures)
     const { exitCode, signalCode } = this.#child
     const lines = this.#messages().map((line) => masked(line, this.#masks))
     return {
@@ -172,7 +176,7 @@ export class FioRun {
       json: this.#output.last,
       output: lines.join('\n'),
       messages: quotableLines(this.#sections, lines),
-      departures: this.#departed,
+      departures: this.#knownDepartures,
     }
   }
 
@@ -186,9 +190,10 @@ export class FioRun {
     while (!this.#isOver) {
       signal.throwIfAborted()
       const arrived = this.#arrivals().filter((at) => this.#passages[at]?.isFirst).length
-      if (arrived > 0) this.#firstAt ??= now()
+      if (arrived > 0) this.#firstArrivalAt ??= now()
       if (arrived >= threads) return true
-      if (arrived > 0 && this.#running() <= arrived) return false
+      const hasLostThreads = arrived > 0 && this.#liveThreads() <= arrived
+      if (hasLostThreads) return false
       if (this.#messages().some((line) => THREAD_FAILED.test(line))) return false
       await sleep(GATE_POLL_MS, signal)
     }
@@ -196,7 +201,7 @@ export class FioRun {
   }
 
   /** Threads that haven't ended, so far as the system says: some end without a message. */
-  #running(): number {
+  #liveThreads(): number {
     const threads = orElse(() => readdirSync(`/proc/${this.#child.pid}/task`).length, 0)
     // A script that starts fio has fewer threads than fio itself.
     return threads < OWN_THREADS ? Number.POSITIVE_INFINITY : threads - OWN_THREADS
@@ -234,28 +239,29 @@ export class FioRun {
     // While a report waits for a slow thread, another one that ends fails after 5 s. A single thread is in no such danger.
     const isSingle = this.#passages.reduce((sum, { threads }) => sum + threads, 0) === 1
     const readsAhead = this.#sections.some((section) => isOn(section, 'pre_read'))
-    if (!this.isSlow || (isSingle && !readsAhead)) this.#report = setTimeout(() => this.#askForReport(), REPORT_MS / 2)
+    if (!this.isSlow || (isSingle && !readsAhead))
+      this.#reportTimer = setTimeout(() => this.#askForReport(), REPORT_MS / 2)
   }
 
-  /** Makes fio write its figures so far. It would wait for threads that are still at the gate, and end others meanwhile. */
+  /** Asks fio for its figures every second, unless a thread is at the gate or about to arrive. fio would wait for it, and end others. */
   #askForReport(): void {
     const arrivals = this.#arrivals()
-    const areGone = arrivals.length <= orElse(() => readdirSync(this.#path('gone')).length, 0)
-    const sinceFirst = now() - (this.#firstAt ?? 0)
+    const isGateEmpty = arrivals.length <= orElse(() => readdirSync(this.#path('gone')).length, 0)
+    const sinceFirst = now() - (this.#firstArrivalAt ?? 0)
     const isArriving = this.#passages.some(
       ({ arrivesMs }, at) => arrivesMs && Math.abs(sinceFirst - arrivesMs) < ARRIVING_MS && !arrivals.includes(at),
     )
     // If the temp folder is full, the job still reports at its end.
-    if (areGone && !isArriving) orElse(() => writeFileSync(this.#path(REPORT_REQUEST), ''), undefined)
-    this.#report = setTimeout(() => this.#askForReport(), REPORT_MS)
+    if (isGateEmpty && !isArriving) orElse(() => writeFileSync(this.#path(REPORT_REQUEST), ''), undefined)
+    this.#reportTimer = setTimeout(() => this.#askForReport(), REPORT_MS)
   }
 
   #abandon(): void {
-    clearTimeout(this.#report)
+    clearTimeout(this.#reportTimer)
     this.#child.stdout?.destroy()
     this.#child.stderr?.destroy()
     this.#child.unref()
-    this.#gone.resolve(null)
+    this.#exited.resolve(null)
   }
 
   /** Makes fio write its results so far and end. Kills it if it doesn't. */
@@ -264,10 +270,11 @@ export class FioRun {
     if (!this.#isOver && pid !== undefined) {
       // After any signal of `ChildProcess.kill`, Deno takes the process for ended.
       // While a thread waits at the gate, fio ignores SIGINT, and its scripts have to be ended too.
-      if (this.#fifos.length === 0) signalTo(-pid, 'SIGTERM')
-      else signalTo(pid, 'SIGINT')
+      const hasStarted = this.#fifos.length > 0
+      if (hasStarted) signalTo(pid, 'SIGINT')
+      else signalTo(-pid, 'SIGTERM')
 
-      const hasLogs = this.#fifos.length > 0 && this.#sections.some((section) => logsOf(section).size > 0)
+      const hasLogs = hasStarted && this.#sections.some((section) => logsOf(section).size > 0)
       const moreMs = hasLogs ? LOGS_MS : 0
       using _killing = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS + moreMs)
       using _abandoning = setTimeout(() => this.#abandon(), ABANDON_MS + moreMs)

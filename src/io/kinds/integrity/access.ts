@@ -42,6 +42,7 @@ export interface Access {
 
 /** The storage, with one Access for each lane. */
 export interface Place {
+  /** Whether a write replaces an object as a whole, as on object storage. */
   readonly isAtomic: boolean
   readonly lanes: readonly Access[]
   /** Whether reads may have come from the page cache. */
@@ -65,30 +66,28 @@ export interface PlaceOptions extends StorageAccess {
   regionOf?(run: string, writer: string): Region | undefined
 }
 
-/**
- * Opens the storage of an integrity stage (files, objects or a raw device), with one access for each lane. It doesn't touch the storage
- * yet. Throws IoError.
- */
+/** Opens the storage, with one access for each lane. It doesn't touch the storage yet. Throws IoError. */
 export async function openPlace(options: PlaceOptions): Promise<Place> {
   const remote = options.bases.filter(isRemote)
   const local = options.bases.filter((base) => !isRemote(base))
   if (local.length === 0) return await openObjects(options)
   if (remote.length === 0) return await openFiles(options)
-  // Some products serve the same data as files and as objects.
+
+  // Some products serve the same data as files and as objects. Each call then goes to the side that its folder is on.
   const objects = await openObjects({ ...options, bases: remote })
   const files = await openFiles({ ...options, bases: local }).catch((error) => {
     objects.close()
     throw error
   })
   const lanes = files.lanes.map((access, lane): Access => {
-    const of = (folder: string): Access => (isRemote(folder) ? objects.lanes[lane] : undefined) ?? access
+    const sideOf = (folder: string): Access => (isRemote(folder) ? objects.lanes[lane] : undefined) ?? access
     return {
-      create: (folder, former) => of(folder).create(folder, former),
-      write: (folder, ...rest) => of(folder).write(folder, ...rest),
-      read: (folder, ...rest) => of(folder).read(folder, ...rest),
+      create: (folder, former) => sideOf(folder).create(folder, former),
+      write: (folder, ...rest) => sideOf(folder).write(folder, ...rest),
+      read: (folder, ...rest) => sideOf(folder).read(folder, ...rest),
       movedAt: () => objects.lanes[lane]?.movedAt?.() ?? 0,
-      list: (folder, permit) => of(folder).list(folder, permit),
-      remove: (folder, ...rest) => of(folder).remove(folder, ...rest),
+      list: (folder, permit) => sideOf(folder).list(folder, permit),
+      remove: (folder, ...rest) => sideOf(folder).remove(folder, ...rest),
     }
   })
   const close = (): void => {
@@ -101,12 +100,12 @@ export async function openPlace(options: PlaceOptions): Promise<Place> {
 async function openObjects(options: PlaceOptions): Promise<Place> {
   const { bases, lanes, size, timeoutMs, containment, store } = options
   for (const base of bases) checkAllowed(base, containment)
-  let signs = 0
-  // The first of two attempts could land after the next version, and make an honest store look like a liar.
+  let answers = 0
+  // No retries: the first of two attempts could land after the next version, and make an honest store look like a liar.
   const remote = await openMeasuredRemote(await settingsFor(bases, options, store), {
     timeoutMs: timeoutMs ?? null,
     onSign: (sign) => {
-      if (sign === 'answered') signs++
+      if (sign === 'answered') answers++
     },
     retries: false,
   })
@@ -132,7 +131,7 @@ async function openObjects(options: PlaceOptions): Promise<Place> {
     isAtomic: true,
     lanes: Array.from({ length: lanes }, () => objectAccess(storeOf, contents, store?.createBucket !== undefined)),
     isCached: () => false,
-    progress: () => signs,
+    progress: () => answers,
     close,
   }
 }
@@ -171,7 +170,7 @@ function objectAccess(
       const store = storeOf(folder)
       const read = await readInto(take(expected.size), store, expected.name, call)
       if (read === null) {
-        // A proxy without a backend also answers 404. Then the listing fails too.
+        // A proxy without a backend also answers 404. So a short listing must show that the storage is there, and a second read decides.
         await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
         return await store.read(expected.name)
       }

@@ -42,11 +42,11 @@ export interface AuditStageOptions
   readonly channel: Channel
   /** The audit's own run first, then the earlier ones that it covers. */
   readonly runs: readonly [PastLoad, ...PastLoad[]]
-  /** All that this agent knows. */
+  /** All ledgers that this agent knows, of any run. */
   readonly ledgers: readonly Ledger[]
-  /** Ledgers with marks, for the loads that this process didn't watch. */
+  /** Ledgers with the times of their writes, for the loads that this process didn't watch. */
   readonly journal: readonly Ledger[]
-  /** For reads for another agent: calls of this agent's own audit may still hang in `place`. */
+  /** Opens new lanes for the second reads that another agent asks for. Those of `place` may still hang in this agent's own audit. */
   openAgain(): Promise<Pick<Place, 'isAtomic' | 'lanes' | 'close'>>
 }
 
@@ -63,16 +63,13 @@ export interface Checked {
 
 type Results = ReturnType<Audit['results']>
 
-/**
- * Runs this agent's part of an integrity audit: it chooses the writers whose objects it reads, has another agent read the wrong ones again,
- * and returns the findings.
- */
+/** Chooses the writers whose objects this agent reads, has another agent read the wrong ones again, and returns the findings. */
 export class AuditStage {
   readonly #options: AuditStageOptions
   readonly #ledgers: readonly Ledger[]
   readonly #common: Omit<AuditOptions, 'ledgers'>
   readonly #audit: Audit
-  /** They never run. Their writers have gone, and no agent reaches their objects. */
+  /** Audits for lost writers whose storage no agent reaches. They never run, so their results say that all objects are unchecked. */
   readonly #unreadable: readonly Audit[]
   readonly #notes: AuditNotes
 
@@ -95,11 +92,13 @@ export class AuditStage {
       readers: ledgers.filter(({ run }) => run === latest.run),
       timesOf: (ledger, lane) => pastOf(ledger)?.load?.timesOf(ledger.writer, lane),
       writtenOf: (ledger, lane) => written.get(ledger)?.[lane],
+      // This host only knows a writer's disk if that is a raw device, or if the writer was a former process of this agent.
       diskOf: ({ writer, home }) =>
         home?.region || (options.hasReturned && agentOfWriter(writer) === context.agent) ? home?.disk : undefined,
       excuse: (ledger) => {
         // After a network split, the agents that are gone may be alive, and audit and clean up on their own side.
-        if ((pastOf(ledger)?.writers.length ?? 0) > 2 * context.agents.length) return CLEANED
+        const isMinority = (pastOf(ledger)?.writers.length ?? 0) > 2 * context.agents.length
+        if (isMinority) return CLEANED
         return whyUnshared(
           ledger,
           ledgers.filter((one) => one.run === ledger.run && isOfAgent(one, context.agent)),
@@ -156,15 +155,12 @@ export class AuditStage {
       .map(({ ledger, audited }) => (ledger.run === run ? audited : asEarlier(ledger.run, audited, unaudited(ledger))))
   }
 
-  /**
-   * Runs the audit. `audited` has one entry for each writer of each run, also for those that other agents audit. `checked` says what a
-   * cleanup may remove.
-   */
+  /** Runs the audit. `audited` has an entry for each writer of each run, also for those that other agents audit. */
   async run(): Promise<{ readonly audited: Audited[]; readonly checked: Checked[] }> {
     const { work, context, channel, runs, clock, signal } = this.#options
     const audit = this.#audit
     const limitAt = clock.now() + (work.limitMs ?? Number.POSITIVE_INFINITY)
-    const right = await auditTwice({
+    const rightElsewhere = await auditTwice({
       ...{ channel, clock, signal, run: runs[0].run, ledgers: this.#ledgers },
       ...{ agent: context.agent, agents: this.#sharers() },
       audit: async () => {
@@ -173,22 +169,22 @@ export class AuditStage {
       },
       read: (objects) => this.#readAgain(objects, Math.max(SECOND_READS_MS_MIN, limitAt - clock.now())),
     })
-    for (const [ledger, indexes] of right) audit.hearRight(ledger, indexes)
-    const read = audit.results()
-    const results = [...read, ...this.#unreadable.flatMap((one) => one.results())]
+    for (const [ledger, indexes] of rightElsewhere) audit.hearRight(ledger, indexes)
+    const reached = audit.results()
+    const results = [...reached, ...this.#unreadable.flatMap((one) => one.results())]
     for (const { ledger, evidence } of results) {
       for (const [name, finding] of evidence) this.#notes.add(ledger.run, name, finding)
     }
     this.#notes.tell()
     // A writer that came back passes, so its last ledger must not be one from long before its end.
     const overtaken: Ledger[] = []
-    for (const { ledger } of read) {
+    for (const { ledger } of reached) {
       const isBack = ledger.run === runs[0].run && context.agents.includes(agentOfWriter(ledger.writer))
       if (isBack && (await audit.isOvertaken(ledger))) overtaken.push(ledger)
     }
 
     const audited = runs.flatMap((past) => this.#entriesOf(past, results, overtaken))
-    return { audited, checked: runs.map((past) => this.#checkedOf(past, results, read)) }
+    return { audited, checked: runs.map((past) => this.#checkedOf(past, results, reached)) }
   }
 
   /** Returns an entry for each writer of a run. `overtaken`: the ledgers whose writers went on long after them. */
@@ -217,15 +213,15 @@ export class AuditStage {
     })
   }
 
-  /** Says what a cleanup may remove of a run. `read`: those of the `results` whose objects this agent reaches. */
-  #checkedOf({ run, writers, evidence: before, idle = [] }: PastLoad, results: Results, read: Results): Checked {
+  /** Says what a cleanup may remove of a run. `reached`: those of the `results` whose objects this agent reaches. */
+  #checkedOf({ run, writers, evidence: before, idle = [] }: PastLoad, results: Results, reached: Results): Checked {
     const { agents } = this.#options.context
     const ofRun = results.filter(({ ledger }) => ledger.run === run)
     const evidence = new Set([...before, ...ofRun.flatMap((one) => [...one.evidence.keys()])])
 
     // After a network split, a minority leaves the objects of the agents that are gone to the other side.
     const isMajority = writers.length < 2 * agents.length
-    const own = read.filter(
+    const own = reached.filter(
       ({ ledger }) => ledger.run === run && (isMajority || agents.includes(agentOfWriter(ledger.writer))),
     )
     const kept = Map.groupBy(evidence, writerOf)
@@ -235,7 +231,7 @@ export class AuditStage {
     return { run, writers: names(own), evidence, untouched: names(untouched), idle }
   }
 
-  /** The asking agent has waited for `settleMs` already, so one read of each object is enough. */
+  /** Reads the objects that another agent has found wrong, and returns the right ones. That agent has waited for `settleMs` already. */
   async #readAgain(objects: Objects, limitMs: number): Promise<Objects> {
     using place = await this.#options
       .openAgain()
@@ -255,7 +251,7 @@ export class AuditStage {
   }
 }
 
-/** Leaves out what the run's own audit has reported from the ledger, which is `known`. */
+/** Returns a writer's entry for an earlier run. It leaves out the counts of the ledger (`known`), which that run's audit has reported. */
 function asEarlier(earlierRun: string, { writer, objects, found, ...all }: Audited, known: Audited): Audited {
   const stale = all.stale - known.stale
   return {

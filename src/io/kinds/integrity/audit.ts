@@ -1,17 +1,30 @@
-/** Reads every object that a ledger names through every endpoint. audited.ts says what the reads amount to. */
+/**
+ * Reads every object that a ledger names through every endpoint. audited.ts says what the reads amount to.
+ *
+ * An object (`Item`) has a `View` for each endpoint, which is read again and again while it is `open`. One right read closes it as `right`.
+ * Damage that no write explains closes it as `corrupt` at once. Any other wrong data must last for `settleMs`, because it may only be
+ * stale: then old or missing data is `lost`, and the rest `corrupt`. A view that is still open when the time is up counts as unchecked.
+ */
 
 import { describeReason } from '../../../shared/io-errors.ts'
-import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from '../../../work/kinds/integrity/data.ts'
+import {
+  type Audited,
+  DAMAGED_MAX,
+  type Disk,
+  type Finding,
+  type Ledger,
+  type Wrong,
+} from '../../../work/kinds/integrity/data.ts'
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledger.ts'
-import { findingOf, type Item, type Path, unreadPath, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
+import { findingOf, type Item, unreadView, type View, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
 import type { LeaveOut } from '../../engine/meters/call-meter.ts'
 import type { Clock } from '../../system/clock.ts'
 import { Scope } from '../../system/disposables.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, resultOf } from './audited.ts'
 import { judge, type Returned } from './judge.ts'
-import { type Measure, RETRY_MS } from './load.ts'
+import { type Measure, RETRY_MS } from './load-state.ts'
 import { isOvertaken } from './overtaken.ts'
 import type { Version } from './sectors.ts'
 
@@ -54,17 +67,21 @@ const BATCH_OBJECTS = 10_000
 /** The reads through one endpoint. */
 interface Sweep {
   readonly base: string
+  /** The index of `base`, and of its view in each item. */
+  readonly via: number
   readonly lanes: readonly Access[]
   readonly patienceMs: number
-  open: readonly (readonly [Item, Path])[]
+  /** The objects that it still has to read. */
+  open: readonly (readonly [Item, View])[]
   answeredAt: number
-  /** A read has failed since then. */
+  /** A read has failed since `answeredAt`. */
   hasFailed: boolean
-  /** It hasn't got through its last batch: its time is up, or the audit was stopped. */
-  isOver: boolean
 }
 
-/** Bytes count like an answer, unless reads fail: one that breaks off again and again would never end the audit. */
+/** After any other end than `done`, an endpoint gets no more batches. */
+type SweepEnd = 'done' | 'out_of_time' | 'stopped'
+
+/** Returns when an endpoint last answered or sent bytes. Bytes don't count while reads fail: such reads could go on for ever. */
 function lastSignOf({ answeredAt, hasFailed, lanes }: Sweep): number {
   if (hasFailed) return answeredAt
 
@@ -81,7 +98,6 @@ function batchesOf(ledgers: readonly Ledger[]): Ledger[][] {
   return [...Map.groupBy(ledgers, batchOf).values()]
 }
 
-/** Reads back every object that the writers' ledgers name, through every endpoint, and finds those that are lost or corrupt. */
 export class Audit {
   readonly #options: AuditOptions
   readonly #items = new Map<Ledger, readonly Item[]>()
@@ -90,7 +106,7 @@ export class Audit {
   /** What they amount to. It takes a pass over all objects of a writer, so it is kept until another one is wrong. */
   readonly #soFar = new Map<Ledger, Audited>()
   #limitAt = Number.POSITIVE_INFINITY
-  readonly #progress = { batch: 0, batches: 1, paths: 0, closed: 0 }
+  readonly #progress = { batch: 0, batches: 1, views: 0, closed: 0 }
 
   constructor(options: AuditOptions) {
     this.#options = options
@@ -103,7 +119,7 @@ export class Audit {
       const objects = recordsOf(ledger).flatMap((record) => record.objects())
       return objects.flatMap((object, index) =>
         includes(ledger, object, index)
-          ? { ledger, object, index, paths: folders.map(unreadPath), isRightElsewhere: false }
+          ? { ledger, object, index, views: folders.map(unreadView), isRightElsewhere: false }
           : [],
       )
     })
@@ -111,8 +127,8 @@ export class Audit {
 
   /** The share of the audit that is done, 0..1. */
   get done(): number {
-    const { batch, batches, paths, closed } = this.#progress
-    return (batch + Math.min(1, closed / Math.max(1, paths))) / batches
+    const { batch, batches, views, closed } = this.#progress
+    return (batch + Math.min(1, closed / Math.max(1, views))) / batches
   }
 
   /** Reads the objects. Ends when all are judged, when the time is up, or at the signal. */
@@ -120,31 +136,30 @@ export class Audit {
     const { bases, place, clock, dead = [], patienceMs, settleMs, limitMs = Number.POSITIVE_INFINITY } = this.#options
     this.#limitAt = clock.now() + limitMs
     // Each endpoint has its own lanes, so that one that hangs holds up no other.
-    const sweeps = bases.map(
+    let sweeps = bases.map(
       (base, via): Sweep => ({
         base,
+        via,
         lanes: place.lanes.filter((_, lane) => lane % bases.length === via),
         patienceMs: dead.includes(via) ? Math.min(patienceMs, settleMs) : patienceMs,
         open: [],
         answeredAt: 0,
         hasFailed: false,
-        isOver: false,
       }),
     )
     const noted = new Set(this.#options.audits?.flatMap(({ wrong }) => wrong.map(({ name }) => name)))
-    // The first item stays in any case: if it is right, it shows that the writer's storage was reached.
-    const isWorthKeeping = ({ object, paths }: Item, at: number): boolean =>
-      at === 0 || noted.has(object.name) || paths.some(({ state, oldReads }) => state !== 'right' || oldReads > 0)
+    // Right objects of earlier runs are forgotten, except for a writer's first one, which shows that its storage was reached.
+    const isWorthKeeping = ({ object, views }: Item, at: number): boolean =>
+      at === 0 || noted.has(object.name) || views.some(({ state, oldReads }) => state !== 'right' || oldReads > 0)
     const batches = [this.#options.ledgers, ...batchesOf(this.#options.earlier ?? [])]
     for (const [batch, ledgers] of batches.entries()) {
       const items = ledgers.flatMap((ledger) => this.#itemsOf(ledger))
-      Object.assign(this.#progress, { batch, batches: batches.length, paths: items.length * bases.length, closed: 0 })
+      Object.assign(this.#progress, { batch, batches: batches.length, views: items.length * bases.length, closed: 0 })
       // Objects that stay open are read again with the next batch, so the audit only waits for `settleMs` once.
-      for (const [via, sweep] of sweeps.entries())
-        sweep.open = [...sweep.open, ...items.map((item) => [item, item.paths[via] as Path] as const)]
-      await Promise.all(
-        sweeps.flatMap((sweep) => (sweep.isOver ? [] : this.#sweep(sweep, batch === batches.length - 1))),
-      )
+      for (const sweep of sweeps)
+        sweep.open = [...sweep.open, ...items.map((item) => [item, item.views[sweep.via] as View] as const)]
+      const ends = await Promise.all(sweeps.map((sweep) => this.#sweep(sweep, batch === batches.length - 1)))
+      sweeps = sweeps.filter((_, at) => ends[at] === 'done')
       if (batch > 0) for (const ledger of ledgers) this.#items.set(ledger, this.#itemsOf(ledger).filter(isWorthKeeping))
     }
   }
@@ -156,7 +171,7 @@ export class Audit {
 
   /** Indexes of the objects that at least one endpoint has returned right. */
   right(ledger: Ledger): number[] {
-    return this.#indexes(ledger, ({ paths }) => paths.some(({ state }) => state === 'right'))
+    return this.#indexes(ledger, ({ views }) => views.some(({ state }) => state === 'right'))
   }
 
   /** Notes which objects another agent has read right. `indexes`: what `right` returned there. */
@@ -196,7 +211,7 @@ export class Audit {
 
   #partialResult(ledger: Ledger, wrong: readonly Item[]): Audited {
     // One object that exists shows that the writer's storage was reached, so that missing ones are lost.
-    const existing = this.#itemsOf(ledger).find(({ paths }) => paths.some(({ exists }) => exists))
+    const existing = this.#itemsOf(ledger).find(({ views }) => views.some(({ exists }) => exists))
     const { audited } = resultOf(ledger, [...new Set(wrong.concat(existing ?? []))], this.#options)
     if (audited.found === undefined) return audited
 
@@ -206,7 +221,7 @@ export class Audit {
     return { ...audited, found: { ...audited.found, unchecked, reason } }
   }
 
-  #noteWrong(item: Item): void {
+  #noteClosedWrong(item: Item): void {
     if (this.#wrong.size === 0) this.#options.onFirstWrong?.()
     if (this.#wrong.size === DAMAGED_MAX) return
 
@@ -218,32 +233,40 @@ export class Audit {
     return (this.#items.get(ledger) ?? []).filter(isWanted).map(({ index }) => index)
   }
 
-  async #sweep(sweep: Sweep, isLast: boolean): Promise<void> {
+  /** Reads one batch through one endpoint, until that is done or its time is up. */
+  async #sweep(sweep: Sweep, isLast: boolean): Promise<SweepEnd> {
     sweep.answeredAt = this.#options.clock.now()
-    sweep.isOver = true
     using reading = new Scope(this.#options.signal)
     const stop = reading.signal
-    await Promise.race([this.#readAll(sweep, isLast, stop), this.#runOutOfTime(sweep, stop)]).catch((error) => {
+    return await Promise.race([this.#readAll(sweep, isLast, stop), this.#runOutOfTime(sweep, stop)]).catch((error) => {
       if (!stop.aborted) throw error
+      return 'stopped' as const
     })
   }
 
-  async #runOutOfTime(sweep: Sweep, stop: AbortSignal): Promise<void> {
+  /** Resolves when the endpoint has been silent for its patience, or when the audit's limit has passed and no object is settling. */
+  async #runOutOfTime(sweep: Sweep, stop: AbortSignal): Promise<SweepEnd> {
     const { clock, settleMs } = this.#options
-    const left = (limitAt: number): number =>
-      Math.min(lastSignOf(sweep) + sweep.patienceMs + AGAIN_MS, limitAt) - clock.now()
-    while (left(this.#limitAt) > 0) await clock.sleep(left(this.#limitAt), stop)
+    // The pause between two passes isn't the endpoint's silence.
+    const silentAt = (): number => lastSignOf(sweep) + sweep.patienceMs + AGAIN_MS
+    const msLeft = (limitAt: number): number => Math.min(silentAt(), limitAt) - clock.now()
+    while (msLeft(this.#limitAt) > 0) await clock.sleep(msLeft(this.#limitAt), stop)
+
+    // An object that first read wrong just before the limit needs `settleMs`, then one pause, and as long again for its last read.
+    const settledAt = this.#limitAt + settleMs + 2 * AGAIN_MS
     const isSettling = (): boolean => sweep.open.some(([, { state, wrong }]) => state === 'open' && wrong !== null)
-    while (left(this.#limitAt + settleMs + 2 * AGAIN_MS) > 0 && isSettling()) await clock.sleep(AGAIN_MS, stop)
+    while (msLeft(settledAt) > 0 && isSettling()) await clock.sleep(AGAIN_MS, stop)
+    return 'out_of_time'
   }
 
-  async #readAll(sweep: Sweep, isLast: boolean, stop: AbortSignal): Promise<void> {
+  /** Reads each open object once. For the last batch, it repeats that until none is open. After the limit, it only reads wrong ones. */
+  async #readAll(sweep: Sweep, isLast: boolean, stop: AbortSignal): Promise<SweepEnd> {
     const { clock } = this.#options
     while (sweep.open.length > 0) {
       const queue = sweep.open.values()
       const lanes = sweep.lanes.map(async (access) => {
-        for (const [item, path] of queue) {
-          if (path.wrong !== null || clock.now() < this.#limitAt) await this.#read(sweep, access, item, path, stop)
+        for (const [item, view] of queue) {
+          if (view.wrong !== null || clock.now() < this.#limitAt) await this.#read(sweep, access, item, view, stop)
         }
       })
       await Promise.all(lanes)
@@ -251,56 +274,65 @@ export class Audit {
       if (!isLast) break
       if (sweep.open.length > 0) await clock.sleep(AGAIN_MS, stop)
     }
-    sweep.isOver = stop.aborted
+    return stop.aborted ? 'stopped' : 'done'
   }
 
-  async #read(sweep: Sweep, access: Access, item: Item, path: Path, stop: AbortSignal): Promise<void> {
+  async #read(sweep: Sweep, access: Access, item: Item, view: View, stop: AbortSignal): Promise<void> {
     const { clock, measure, diskOf, run = item.ledger.run } = this.#options
     const { name, version } = item.object
     const expected = { run: item.ledger.run, name, version, size: item.ledger.size }
-    const later = run === item.ledger.run ? undefined : sweep.base + folderOf(run)
-    const witness = { folder: later, disk: diskOf?.(item.ledger) }
+    // A missing folder only counts as a loss if the latest run's folder or the writer's disk shows that the storage is mounted.
+    const latestFolder = run === item.ledger.run ? undefined : sweep.base + folderOf(run)
+    const witness = { folder: latestFolder, disk: diskOf?.(item.ledger) }
     const beganAt = clock.now()
     let data: Returned
     try {
-      const read = (leaveOut?: LeaveOut): Promise<Returned> => access.read(path.folder, expected, witness, leaveOut)
-      data = await measure('read', name, read, path.folder)
+      const read = (leaveOut?: LeaveOut): Promise<Returned> => access.read(view.folder, expected, witness, leaveOut)
+      data = await measure('read', name, read, view.folder)
     } catch (error) {
       sweep.hasFailed = true
-      if (!stop.aborted) path.failure = describeReason(error)
+      if (!stop.aborted) view.failure = describeReason(error)
       return await clock.sleep(RETRY_MS, stop)
     }
     stop.throwIfAborted()
     sweep.answeredAt = clock.now()
     sweep.hasFailed = false
-    this.#judge(item, path, data, beganAt)
-    if (path.state !== 'open') this.#progress.closed++
-    if (path.state === 'lost' || path.state === 'corrupt') this.#noteWrong(item)
+    this.#judge(item, view, data, beganAt)
+    if (view.state !== 'open') this.#progress.closed++
+    if (view.state === 'lost' || view.state === 'corrupt') this.#noteClosedWrong(item)
   }
 
-  #judge({ ledger, object }: Item, path: Path, data: Returned, beganAt: number): void {
-    const { place, settleMs, timesOf, onWrong } = this.#options
+  /** Judges one read, and closes the view if the rules at the top of this file say so. */
+  #judge(item: Item, view: View, data: Returned, beganAt: number): void {
+    const { ledger, object } = item
+    const { place, settleMs, onWrong } = this.#options
     const { run, size, isFinal, coldFrom = Number.POSITIVE_INFINITY } = ledger
     const isAtRest = isFinal || object.lane >= coldFrom
     const known = { ...object, run, size, isAtomic: place.isAtomic, isOnDevice: ledger.home?.region !== undefined }
     const wrong = judge(data, { ...known, writes: isAtRest && object.attempted === undefined ? 'none' : 'stopped' })
-    path.exists ||= data !== null
+    view.exists ||= data !== null
     if (wrong === null) {
-      path.state = 'right'
+      view.state = 'right'
       return
     }
-    if (path.wrong === null) path.wrongSince = beganAt
-    path.wrong = wrong
-    if (wrong.kind === 'old') {
-      const heardAt = timesOf?.(ledger, object.lane)?.heardOfNewer(object, wrong.behind ?? 0) ?? beganAt
-      path.oldReads++
-      path.oldMs = Math.max(path.oldMs, beganAt - Math.min(heardAt, path.wrongSince))
-    }
-    // Old data may only be stale, and a writer that was given up for dead may still be writing to its files.
+
+    this.#noteWrongRead(item, view, wrong, beganAt)
+    // A writer that was given up for dead may still be writing to its files.
     const isCertain =
       wrong.kind === 'corrupt' && (isAtRest || judge(data, { ...known, writes: 'running' })?.kind === 'corrupt')
-    if (!isCertain && beganAt - path.wrongSince < settleMs) return
-    path.state = wrong.kind === 'old' ? 'lost' : 'corrupt'
-    if (data !== null) onWrong?.(run, object.name, findingOf(path.state, path.folder, object, wrong))
+    if (!isCertain && beganAt - view.wrongSince < settleMs) return
+    view.state = wrong.kind === 'old' ? 'lost' : 'corrupt'
+    if (data !== null) onWrong?.(run, object.name, findingOf(view.state, view.folder, object, wrong))
+  }
+
+  /** Keeps a view's last wrong read, since when it has been wrong, and how often and how long it was old. */
+  #noteWrongRead({ ledger, object }: Item, view: View, wrong: Wrong, beganAt: number): void {
+    if (view.wrong === null) view.wrongSince = beganAt
+    view.wrong = wrong
+    if (wrong.kind === 'old') {
+      const heardAt = this.#options.timesOf?.(ledger, object.lane)?.heardOfNewer(object, wrong.behind ?? 0) ?? beganAt
+      view.oldReads++
+      view.oldMs = Math.max(view.oldMs, beganAt - Math.min(heardAt, view.wrongSince))
+    }
   }
 }

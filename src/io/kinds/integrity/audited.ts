@@ -16,8 +16,8 @@ import {
   type Item,
   type Kind,
   loadFindings,
-  type Path,
   unaudited,
+  type View,
   verdictOf,
 } from '../../../work/kinds/integrity/load-findings.ts'
 import { withDeviceOffset } from './device-regions.ts'
@@ -31,9 +31,9 @@ export interface Evidence {
   readonly audits?: readonly AuditNote[]
   /** Asked if no object of a writer exists. If it names a cause other than a loss, the objects count as unchecked. */
   readonly excuse: (ledger: Ledger) => string | null
-  /** Missing in `verify`, which didn't watch the load. */
+  /** When this agent heard of each write of a lane. Missing in `verify`, which didn't watch the load. */
   readonly timesOf?: (ledger: Ledger, lane: number) => LaneTimes | undefined
-  /** Takes its place in `verify` and after a restart, but only has the writer's times. */
+  /** The writer's own times of those writes. They take the place of `timesOf` in `verify` and after a restart. */
   readonly writtenOf?: Evidence['timesOf']
 }
 
@@ -43,11 +43,11 @@ export interface AuditResult {
   readonly evidence: ReadonlyMap<string, Finding>
 }
 
-/** `hasLasted`: the audit itself found the object wrong. */
+/** An object that isn't known to be right. Unless `isWrongInAudit`, it is unchecked, or only the load or an earlier audit found it wrong. */
 interface Judged {
   readonly item: Item
   readonly finding: Finding
-  readonly hasLasted: boolean
+  readonly isWrongInAudit: boolean
 }
 
 /**
@@ -68,12 +68,14 @@ export const CLEANED = "all objects of a writer are gone, and the plan's cleanup
  * cleanup must leave as evidence. `items`: its objects, with what the reads have found.
  */
 export function resultOf(ledger: Ledger, items: readonly Item[], evidence: Evidence): AuditResult {
-  const { excuse, timesOf, writtenOf } = evidence
-  const reason = items.some(({ paths }) => paths.some(({ exists }) => exists)) ? null : excuse(ledger)
-  const judged = judge(ledger, items, evidence, reason)
+  const { timesOf, writtenOf } = evidence
+  // If no object of the writer exists, its storage may only be out of reach. With such an excuse, missing objects count as unchecked.
+  const hasFoundAny = items.some(({ views }) => views.some(({ exists }) => exists))
+  const excuse = hasFoundAny ? null : evidence.excuse(ledger)
+  const judged = judge(ledger, items, evidence, excuse)
   const of = (kind: Kind): Judged[] => judged.filter(({ finding }) => finding.kind === kind)
   const [lost, corrupt, diverged, unchecked] = [of('lost'), of('corrupt'), of('diverged'), of('unchecked')]
-  const stalePaths = reason !== null ? [] : items.flatMap(({ paths }) => paths.filter(isStale))
+  const staleViews = excuse !== null ? [] : items.flatMap(({ views }) => views.filter(isStale))
   const known = unaudited(ledger)
 
   // Each kind of finding gets an example before one kind fills the list.
@@ -85,74 +87,74 @@ export function resultOf(ledger: Ledger, items: readonly Item[], evidence: Evide
     ...items
       .values()
       .flatMap(staleFindings)
-      .take(reason === null ? EXAMPLES_MAX : 0),
+      .take(excuse === null ? EXAMPLES_MAX : 0),
   ]
 
   const writes = lostWrites(
-    lost.flatMap(({ item, hasLasted }) => (hasLasted ? item : [])),
+    lost.flatMap(({ item, isWrongInAudit }) => (isWrongInAudit ? item : [])),
     (one, lane) => timesOf?.(one, lane) ?? writtenOf?.(one, lane),
   )
   const audited: Audited = {
     ...known,
-    stale: stalePaths.reduce((sum, { oldReads }) => sum + oldReads, known.stale),
-    staleMsMax: stalePaths.reduce((most, { oldMs }) => Math.max(most, oldMs), known.staleMsMax),
+    stale: staleViews.reduce((sum, { oldReads }) => sum + oldReads, known.stale),
+    staleMsMax: staleViews.reduce((most, { oldMs }) => Math.max(most, oldMs), known.staleMsMax),
     found: {
       ...{ lost: lost.length, corrupt: corrupt.length, diverged: diverged.length, unchecked: unchecked.length },
       ...(writes === null ? {} : { lostWrites: writes }),
-      ...(lost.some(({ hasLasted }) => !hasLasted) && { hasVanished: true }),
-      endpoints: items[0]?.paths.length ?? 1,
-      reason: unchecked[0] === undefined ? '' : (reason ?? openPath(unchecked[0].item).why).slice(0, 1000),
+      ...(lost.some(({ isWrongInAudit }) => !isWrongInAudit) && { hasVanished: true }),
+      endpoints: items[0]?.views.length ?? 1,
+      reason: unchecked[0] === undefined ? '' : (excuse ?? openEndpoint(unchecked[0].item).why).slice(0, 1000),
       examples: examples.slice(0, EXAMPLES_MAX),
     },
   }
   return { audited, evidence: new Map(judged.map(({ item, finding }) => [item.object.name, finding])) }
 }
 
-/** Returns the objects that aren't known to be right, each with its finding. `reason`: why missing ones may not be lost, or null. */
-function judge(ledger: Ledger, items: readonly Item[], evidence: Evidence, reason: string | null): Judged[] {
+/** Returns the objects that aren't known to be right, each with its finding. `excuse`: why missing ones may not be lost, or null. */
+function judge(ledger: Ledger, items: readonly Item[], evidence: Evidence, excuse: string | null): Judged[] {
   const duringLoad = loadFindings(ledger, evidence.readers)
   const duringAudit = auditFindings(ledger, evidence.audits ?? [])
 
   return items.flatMap((item): Judged | [] => {
     const verdict = verdictOf(item)
-    const hasLasted = reason === null && verdict !== 'right' && verdict !== 'unchecked'
-    if (hasLasted) return { item, finding: wrongFinding(verdict, item), hasLasted }
+    const isWrongInAudit = excuse === null && verdict !== 'right' && verdict !== 'unchecked'
+    if (isWrongInAudit) return { item, finding: wrongFinding(verdict, item), isWrongInAudit }
 
-    const earlier = duringLoad(item, reason !== null) ?? duringAudit(item)
-    const finding = earlier ?? (verdict === 'right' ? null : uncheckedFinding(item, reason))
-    return finding === null ? [] : { item, finding, hasLasted }
+    const earlier = duringLoad(item, excuse !== null) ?? duringAudit(item)
+    const finding = earlier ?? (verdict === 'right' ? null : uncheckedFinding(item, excuse))
+    return finding === null ? [] : { item, finding, isWrongInAudit }
   })
 }
 
-function isStale({ state, oldReads }: Path): boolean {
+function isStale({ state, oldReads }: View): boolean {
   return oldReads > 0 && state !== 'lost'
 }
 
-function staleFindings({ object, paths }: Item): Finding[] {
-  return paths.flatMap((path) =>
-    isStale(path) && path.wrong?.kind === 'old' ? findingOf('stale', path.folder, object, path.wrong) : [],
+function staleFindings({ object, views }: Item): Finding[] {
+  return views.flatMap((view) =>
+    isStale(view) && view.wrong?.kind === 'old' ? findingOf('stale', view.folder, object, view.wrong) : [],
   )
 }
 
-function wrongFinding(kind: Kind, { object, paths }: Item): Finding {
-  const { folder, wrong } = (paths.find(({ state }) => state === 'corrupt') ??
-    paths.find(({ state }) => state === 'lost')) as Path & { wrong: Wrong }
-  const right = paths.find(({ state }) => state === 'right')
+function wrongFinding(kind: Kind, { object, views }: Item): Finding {
+  const { folder, wrong } = (views.find(({ state }) => state === 'corrupt') ??
+    views.find(({ state }) => state === 'lost')) as View & { wrong: Wrong }
+  const right = views.find(({ state }) => state === 'right')
   const other = kind === 'diverged' ? `, but it is right ${right ? `in ${right.folder}` : 'on another agent'}` : ''
   return findingWithDetail(kind, folder, object, wrong.detail + other, wrong)
 }
 
 /** An endpoint through which the object is unchecked, and why. */
-function openPath({ paths }: Item): { readonly folder: string; readonly why: string } {
-  const { folder, failure, wrong } = (paths.find(({ state }) => state === 'open') ?? paths[0]) as Path
+function openEndpoint({ views }: Item): { readonly folder: string; readonly why: string } {
+  const { folder, failure, wrong } = (views.find(({ state }) => state === 'open') ?? views[0]) as View
   const cause =
     failure || (wrong === null ? 'the storage did not answer in time' : `${wrong.detail} when the audit ended`)
-  return { folder, why: paths.length > 1 ? `through the endpoint ${folder}: ${cause}` : cause }
+  return { folder, why: views.length > 1 ? `through the endpoint ${folder}: ${cause}` : cause }
 }
 
-function uncheckedFinding(item: Item, reason: string | null): Finding {
-  const { folder, why } = openPath(item)
-  return findingWithDetail('unchecked', folder, item.object, `nothing to judge: ${reason ?? why}`)
+function uncheckedFinding(item: Item, excuse: string | null): Finding {
+  const { folder, why } = openEndpoint(item)
+  return findingWithDetail('unchecked', folder, item.object, `nothing to judge: ${excuse ?? why}`)
 }
 
 /** Returns what an earlier audit has found wrong with an object. */
@@ -160,28 +162,28 @@ function auditFindings({ run }: Ledger, notes: readonly AuditNote[]): (item: Ite
   const wrong = notes.flatMap((note) => note.wrong.filter((one) => one.run === run))
   const kinds = new Map(wrong.map(({ name, kind }) => [name, kind]))
   const examples = notes.flatMap((note) => note.examples)
-  return ({ object, paths }) => {
+  return ({ object, views }) => {
     const kind = kinds.get(object.name)
     if (kind === undefined) return null
     const example = examples.find((one) => one.kind === kind && one.object.endsWith(folderOf(run) + object.name))
-    return example ?? findingWithDetail(kind, paths[0]?.folder ?? '', object, "wrong data in the run's own audit")
+    return example ?? findingWithDetail(kind, views[0]?.folder ?? '', object, "wrong data in the run's own audit")
   }
 }
 
-/** The versions that lost objects lack on their best path, and the times between which they were acknowledged. */
+/** Counts the versions that lost objects lack at their best endpoint, and says between which times they were acknowledged. */
 function lostWrites(items: readonly Item[], timesOf: Evidence['timesOf']): LostWrites | null {
   if (items.length === 0) return null
   let [count, from, until] = [0, Number.POSITIVE_INFINITY, 0]
-  for (const { ledger, object, paths } of items) {
-    const found = Math.max(
+  for (const { ledger, object, views } of items) {
+    const newestFound = Math.max(
       object.firstVersion - 1,
-      ...paths.map(({ state, wrong }) => (state === 'lost' && wrong?.behind) || 0),
+      ...views.map(({ state, wrong }) => (state === 'lost' && wrong?.behind) || 0),
     )
-    const isOneWrite = found + 1 === object.version && object.isTimeExact
+    const isOneWrite = newestFound + 1 === object.version && object.isTimeExact
     const first = isOneWrite
       ? object.at
-      : (timesOf?.(ledger, object.lane)?.beforeNewer(object, found) ?? ledger.since ?? 0)
-    count += object.version - found
+      : (timesOf?.(ledger, object.lane)?.beforeNewer(object, newestFound) ?? ledger.since ?? 0)
+    count += object.version - newestFound
     from = Math.min(from, first)
     until = Math.max(until, object.at)
   }

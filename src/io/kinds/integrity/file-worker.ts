@@ -41,10 +41,11 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_DIRECT = 0 } = fs.constants
 const { containment, size, syncs, isDirect } = workerData.settings as FileSettings
 const folders = new Folders(containment, 2)
 /** Whole pages and more than `size`, so that a read notices a file that is too long. */
-const room = (Math.floor(size / PAGE_BYTES) + 1) * PAGE_BYTES
+const bufferBytes = (Math.floor(size / PAGE_BYTES) + 1) * PAGE_BYTES
 /** Not a Buffer, whose `slice` wouldn't copy. */
-const aligned = new Uint8Array(pageAligned(room).buffer, 0, room)
+const aligned = new Uint8Array(pageAligned(bufferBytes).buffer, 0, bufferBytes)
 const contents = aligned.subarray(0, size)
+/** Becomes true for good once the file system has refused O_DIRECT. */
 let isCached = O_DIRECT === 0
 
 function syncFolder(place: string): void {
@@ -73,17 +74,21 @@ function create(folder: string, former?: Disk): Home | undefined {
   return homeOf(folder)
 }
 
-/** The next call overwrites the result. */
+/** Reads a whole file into the thread's memory, which the next call overwrites. */
 function readAll(fd: number): Uint8Array {
   let length = 0
   for (let more = 1; more > 0 && length < size; length += more)
-    more = fs.readSync(fd, aligned, length, room - length, length)
+    more = fs.readSync(fd, aligned, length, bufferBytes - length, length)
   return aligned.subarray(0, length)
 }
 
+/**
+ * Returns a file's bytes, or null if it is missing. A missing folder throws NOT_REACHABLE, because the file system may only be unmounted,
+ * unless a witness shows that it is mounted: the folder of a later run, or the writer's disk.
+ */
 function read(folder: string, name: string, { folder: later, disk }: Witness): Uint8Array | null {
   try {
-    return readBeside(folder, name, later)
+    return readUnderWitness(folder, name, later)
   } catch (error) {
     if (codeOf(error) !== 'NOT_REACHABLE' || disk === undefined) throw error
     // The disk may be mounted or unmounted at any moment, so it must be there before and after the look.
@@ -94,7 +99,7 @@ function read(folder: string, name: string, { folder: later, disk }: Witness): U
 }
 
 /** If the folder `witness` is there, the file system is mounted, and a missing folder means missing files. */
-function readBeside(folder: string, name: string, witness?: string): Uint8Array | null {
+function readUnderWitness(folder: string, name: string, witness?: string): Uint8Array | null {
   const attempt = (): Uint8Array | null => inFolder(folders, folder, (held) => readIn(folder, held, name))
   if (witness === undefined) return attempt()
   return inFolder(folders, witness, ({ prefix }) => {
@@ -110,6 +115,7 @@ function readBeside(folder: string, name: string, witness?: string): Uint8Array 
   })
 }
 
+/** Reads a file with O_DIRECT if possible, and otherwise through the cache. Null if the file is missing. */
 function readIn(folder: string, { prefix }: HeldFolder, name: string): Uint8Array | null {
   try {
     if (!isCached) return withFile(prefix + name, O_RDONLY | O_DIRECT, readAll)
@@ -118,7 +124,7 @@ function readIn(folder: string, { prefix }: HeldFolder, name: string): Uint8Arra
   }
   try {
     const data = withFile(prefix + name, O_RDONLY, readAll)
-    // A file of an odd length can fail a direct read where others don't.
+    // A file of an odd length can fail a direct read where others don't. So only one of the right size tests for O_DIRECT.
     if (isCached || data.length !== size) return data
     const copy = data.slice()
     isCached = !readsDirectly(prefix + name)
@@ -140,7 +146,7 @@ function readsDirectly(file: string): boolean {
   }
 }
 
-/** In place: after a truncation, a crash could leave less than the acknowledged version. */
+/** Overwrites a file in place. After a truncation, a crash could leave less than the acknowledged version. */
 function write({ prefix }: HeldFolder, name: string, isNew: boolean): void {
   withFile(prefix + name, O_WRONLY | (isNew ? O_CREAT : 0) | (isDirect ? O_DIRECT : 0), (fd) => {
     for (let at = 0; at < size;) at += fs.writeSync(fd, aligned, at, size - at, at)
@@ -182,7 +188,7 @@ function check(data: Uint8Array | null, expected: Version): Checked {
 
 const device = deviceCalls(containment, contents, syncs)
 
-/** Writes return the result of `fill`. */
+/** What access.ts can ask of this thread. Writes return how long it took to make the contents, ms. */
 const calls = {
   closeDevice: device.closeDevice,
   findDevice: device.findDevice,

@@ -2,7 +2,7 @@
 
 import { type Clock, now, sleep } from '../../system/clock.ts'
 import type { Lease } from '../../system/lease.ts'
-import type { Measure } from './load.ts'
+import type { Measure } from './load-state.ts'
 
 /**
  * Wraps `measure`, so that each read of an audit first waits for a valid lease (the leader's permission to use the storage). Also returns a

@@ -20,10 +20,7 @@ import { type Removable, removedBefore, withLostAudits } from './lost-auditors.t
 
 type Open = (work: IntegrityWork) => Promise<Place>
 
-/**
- * Remembers for each run which objects the audits have found right, and deletes them in a cleanup. Wrong ones stay as evidence. Its maps
- * are by the ID of a run.
- */
+/** Remembers by the ID of each run which objects are right, and deletes them in a cleanup. Wrong ones stay as evidence. */
 export class Removal {
   readonly #runtime: PlanRuntime
   /** The loads before this process came back. */
@@ -62,9 +59,10 @@ export class Removal {
     const notes = this.#runtime.channel.snapshot(checkedTopic)
     for (const { run, agent, serial, writers, evidence, idle = [], isCut, isRemoved } of notes) {
       const work = this.#missed.get(run)
-      // The former process's part in this iteration doesn't count: its cleanup is repeated, and its audit was never reported.
-      const isOpen = serial === context.sequence ? isRemoved : !isRemoved
-      if (work === undefined || agent !== context.agent || !isOpen || this.#removable.has(run)) continue
+      // A note is of an audit or, with `isRemoved`, of a cleanup. `serial` is its iteration. The former process never reported the current
+      // iteration, so a cleanup in it is repeated, and an audit in it doesn't count.
+      const needsCleanup = serial === context.sequence ? isRemoved : !isRemoved
+      if (work === undefined || agent !== context.agent || !needsCleanup || this.#removable.has(run)) continue
 
       const removed = removedBefore(context.sequence, run, notes)
       // Without all names of the evidence, no object is safe to remove.
@@ -95,14 +93,15 @@ export class Removal {
   async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     this.catchUp(context)
     // A former process or attempt, or the pass before this one, may have removed the folders.
-    const mayBeGone = (context.lateByMs ?? context.makeUp) !== undefined || isRepeated(context)
+    const mayBeGone = context.lateByMs !== undefined || context.makeUp !== undefined || isRepeated(context)
     const notes: AgentCause[] = []
-    const silent = new Set<string>()
+    const silentStorage = new Set<string>()
     let deleted = 0
     let failure: string | undefined
 
     const { lease } = this.#runtime
     const permit = permitOf(lease, signal)
+    // This clock stands still while the agent waits for its lease, which isn't the storage's silence.
     const leasedNow = (): number => now() - lease.lapsedMs
     const runs = context.makeUp === undefined ? this.#removable : this.#cleaned
     for (const own of [...runs.values()]) {
@@ -118,13 +117,13 @@ export class Removal {
       if (kept.length > 0) notes.push(causeOf('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
       for (const auditor of unsettled) notes.push(causeOf('AUDITOR_LOST', { auditor, folder: uri }))
       // Each run would wait for the same storage again.
-      if (silent.has(work.bases.join())) continue
+      if (silentStorage.has(work.bases.join())) continue
 
       const from = leasedNow()
       try {
-        deleted += await this.#remove(removable, permit, signal)
+        deleted += await this.#removeRun(removable, permit, signal)
       } catch (error) {
-        if (leasedNow() - from >= SILENCE_MS) silent.add(work.bases.join())
+        if (leasedNow() - from >= SILENCE_MS) silentStorage.add(work.bases.join())
         else if (mayBeGone && codeOf(error) === 'NOT_REACHABLE') continue
         failure ??= `Could not clean up ${uri}: ${describeReason(error)}`
       }
@@ -132,8 +131,8 @@ export class Removal {
     return { deleted, notes, failure }
   }
 
-  /** Through every endpoint, because they may have diverged. One that works is enough. */
-  async #remove({ work, run, writers, evidence }: Removable, permit: Permit, signal: AbortSignal): Promise<number> {
+  /** Deletes a run's objects through every endpoint, because they may have diverged, and counts them. One that works is enough. */
+  async #removeRun({ work, run, writers, evidence }: Removable, permit: Permit, signal: AbortSignal): Promise<number> {
     if (writers.length === 0) return 0
     using place = closing(await this.#open(work))
     const deleted = new Set<string>()

@@ -85,11 +85,12 @@ function checkRoomForLoad(work: IntegrityWork, { agentsOnHost = 1 }: StageContex
     checkSpaceIn(bases, 2 * objects * size * agentsOnHost, safeguards)
 }
 
+/** Keeps what lasts from a load to its audit and to the cleanup, and runs each of them. */
 class IntegrityStages {
   readonly #runtime: PlanRuntime
   readonly #channel: Channel
   /** The loads before this process came back, by the ID of their run. */
-  readonly #missed = new Map<string, IntegrityWork>()
+  readonly #missedLoads = new Map<string, IntegrityWork>()
   readonly #removal: Removal
   /** Only the latest load is kept. The audit of earlier runs has their ledgers. */
   #latest: { readonly run: string; readonly load: Load } | null = null
@@ -99,7 +100,7 @@ class IntegrityStages {
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
     this.#channel = runtime.channel
-    this.#removal = new Removal(runtime, this.#missed, (work) => this.#open(work, 1))
+    this.#removal = new Removal(runtime, this.#missedLoads, (work) => this.#open(work, 1))
     runtime.handover.addTo(ledgerTopic, (one) => this.#latestLoadOf(one.run)?.withMarks(one) ?? one)
   }
 
@@ -110,7 +111,7 @@ class IntegrityStages {
   recall(work: IntegrityWork, context: StageContext): void {
     const { sequence } = context
     if (work.phase !== 'load') return
-    this.#missed.set(runOf(attemptOf(context)?.id ?? this.#channel.id, sequence), work)
+    this.#missedLoads.set(runOf(attemptOf(context)?.id ?? this.#channel.id, sequence), work)
     if (work.device !== undefined) this.#onDevice.sequences.add(sequence)
   }
 
@@ -118,8 +119,8 @@ class IntegrityStages {
     if (phase === 'load' && device !== undefined) this.#onDevice.count++
   }
 
-  /** Undefined unless this is a load on a raw device, and null if that has no room for this writer. Throws IoError. */
-  async #hold(work: IntegrityWork, context: StageContext): Promise<Held | null | undefined> {
+  /** Takes this writer's part of a raw device. Undefined unless this is a load on one. Throws IoError. */
+  async #holdDevice(work: IntegrityWork, context: StageContext): Promise<Held | 'no_room' | undefined> {
     if (work.phase !== 'load' || work.device === undefined) return undefined
     const { count, sequences } = this.#onDevice
     // An engine that wasn't told the plan's stages gives each load the whole device.
@@ -130,14 +131,14 @@ class IntegrityStages {
     const agent = { index: context.agentIndex, count: context.agents.length }
     const { region: first, objects } = regionOf(work, whole, load, agent)
     const region = regionOfWriter(first, work.size, writerNumber(context))
-    return region && { region, objects, lost }
+    return region === null ? 'no_room' : { region, objects, lost }
   }
 
-  /** An agent that has come back only writes to the disk that it had. */
-  async #create(running: Running): Promise<Home> {
+  /** Creates the run's folder, and says where it is. An agent that has come back only writes to the disk that it had. */
+  async #createHome(running: Running): Promise<Home> {
     const { work, context } = running
     const isFormer = (one: Ledger): boolean =>
-      isOfAgent(one, context.agent) && this.#missed.has(one.run) && work.bases.includes(one.base)
+      isOfAgent(one, context.agent) && this.#missedLoads.has(one.run) && work.bases.includes(one.base)
     const former = this.#channel.snapshot(ledgerTopic).findLast(isFormer)?.home?.disk
     if (running.held !== undefined && former === undefined)
       this.#runtime.devices.checkRecognized(withoutDeviceSlash(work.bases[0] ?? ''))
@@ -150,8 +151,8 @@ class IntegrityStages {
     if (context.lateByMs !== undefined) this.recall(work, context)
     else if (await isAnswering(work.bases)) checkRoomForLoad(work, context, runtime.containment)
 
-    const held = await this.#hold(work, context)
-    if (held === null) {
+    const held = await this.#holdDevice(work, context)
+    if (held === 'no_room') {
       const noRoom = causeOf('NO_ROOM_FOR_WRITER', {})
       return await runStage(await gate.start(), async (startedAt) => withCauses(resultSince(startedAt), [noRoom]))
     }
@@ -164,7 +165,7 @@ class IntegrityStages {
         { isDirect: work.bases.every((base) => base.startsWith('direct://')), sync: work.syncs ? 'each' : 'never' },
       ],
     } as const
-    const watched = work.phase === 'load' ? await armCacheEvidence(path, runtime.mounts) : null
+    const withCacheEvidence = work.phase === 'load' ? await armCacheEvidence(path, runtime.mounts) : null
 
     const options = await gate.start()
     if (work.phase === 'load') options.onDelayed?.()
@@ -174,9 +175,9 @@ class IntegrityStages {
       const warned = (result: StageResult): StageResult =>
         withCauses(result, [...unchecked, place.isCached() ? cached : null])
       const running = { work, context, run, place, startedAt, held, options: withAmendedEditions(options, warned) }
-      if (watched === null) return warned(await this.#audit(running))
+      if (withCacheEvidence === null) return warned(await this.#audit(running))
 
-      return warned(await watched(running.options, (inner) => this.#load({ ...running, options: inner })))
+      return warned(await withCacheEvidence(running.options, (inner) => this.#load({ ...running, options: inner })))
     })
   }
 
@@ -194,7 +195,7 @@ class IntegrityStages {
     return openPlace({ bases, lanes, size, syncs, timeoutMs, store, containment, endpoint, openUploads, regionOf })
   }
 
-  /** `unused`: the load that was announced. If no time is left, its final ledger tells the audit that nothing was written. */
+  /** Starts a load again for the time that is left. If none is left, the final ledger of `unused` tells the audit that nothing was written. */
   #restOfLoad(running: Running, unused: Load, missedMs: number): Promise<StageResult> {
     const work = forTimeLeft(running.work, missedMs)
     const run = async (options: RunOptions): Promise<StageResult> => {
@@ -208,7 +209,10 @@ class IntegrityStages {
     return onStageClock(run, missedMs)({ ...running.options, startAt: now() })
   }
 
-  /** `hasMissedStart`: it enters the running load as a successor does, but stays the same writer. */
+  /**
+   * Runs a load. `hasMissedStart`: step 2 took so long that the others have begun, and this is the second try. Like the process that
+   * replaces a lost one (a successor), it writes no cold objects and waits for nobody.
+   */
   async #load(running: Running, hasMissedStart = false): Promise<StageResult> {
     const { context, run, place, options, held } = running
     const work = { ...running.work, objects: held?.objects ?? running.work.objects }
@@ -222,9 +226,8 @@ class IntegrityStages {
     const clock = { now: () => now() + offsetMs, sleep }
     const load = new Load({ work, run, sequence, agent: writer, agentIndex, isSuccessor, place, clock, measure })
 
-    // The load begins when all agents have written their cold objects. Their ledgers say that.
+    // 1. Watch for the measured time: `begun` resolves when the ledgers show that all agents have written their cold objects.
     const heard = new HeardLedgers()
-    // A process that is late for the load waits for nobody.
     const awaited = lateByMs > 0 || hasMissedStart ? [] : context.agents.filter((name) => name !== context.agent)
     const others = () => awaited.map((agent) => heard.latestOf(agent))
     using stop = new Scope()
@@ -234,11 +237,11 @@ class IntegrityStages {
     const soFar = (): StageResult => this.#loadSoFar({ ...running, work }, writer, load, meter)
     options.draft?.show(soFar)
 
-    // Other agents must know this writer before its first write.
+    // 2. Create the folder, and register. Other agents must know this writer before its first write.
     let missedMs = 0
     try {
       // Storage that is frozen at the start gets as long as a write that hangs.
-      const created = meter.beforeWrites(this.#create(running))
+      const created = meter.beforeWrites(this.#createHome(running))
       load.home = await within(work.durationMs + patienceOf(work).silenceMs, created, options.signal)
       isAnnouncing = !isSuccessor
       const announcedAt = now()
@@ -259,6 +262,7 @@ class IntegrityStages {
       return await this.#restOfLoad(running, load, missedMs)
     }
 
+    // 3. Exchange ledgers with the other writers from now on.
     this.#latest = { run, load }
     const hear = (ledger: Ledger): void => {
       load.hear(ledger)
@@ -269,8 +273,9 @@ class IntegrityStages {
     const listening = this.#channel.listen(ledgerTopic, hear)
     const tellLast = this.#keepTelling(load, running)
 
+    // 4. Run the lanes: first the cold writes, and from `begun` on the load, for its duration.
     const orDeviceLost = (signal: AbortSignal): AbortSignal => (held ? AbortSignal.any([signal, held.lost]) : signal)
-    const lanes = load.run(orDeviceLost(stop.signal), begun).then(
+    const errorOfLanes = load.run(orDeviceLost(stop.signal), begun).then(
       () => null,
       (error: unknown) => error,
     )
@@ -281,8 +286,8 @@ class IntegrityStages {
     stop.end()
     meter.endLoad()
 
-    // Operations that hang get their time, so that a pause at the end is measured in full.
-    const defect = await untilEnded(lanes, running).catch(() => null)
+    // 5. End the ledger, and make the result. Operations that hang get their time, so that a pause at the end is measured in full.
+    const defect = await untilEnded(errorOfLanes, running).catch(() => null)
     listening[Symbol.dispose]()
     const own = load.finish()
     tellLast(own)
@@ -340,7 +345,7 @@ class IntegrityStages {
       context,
       place,
       ledgers,
-      hasReturned: this.#missed.size > 0,
+      hasReturned: this.#missedLoads.size > 0,
       journal: this.#runtime.handover.taken(ledgerTopic),
       channel: this.#channel,
       ...leasedReads(this.#runtime.lease, meter.measure, options.signal),
@@ -405,7 +410,7 @@ function warningsAtEnd(load: Load, { objects, bases }: IntegrityWork, isSuccesso
   ]
 }
 
-/** Cold writes have no fixed rate. A read that fails is repeated through each endpoint, as one operation of the schedule. */
+/** Returns the most that a running load may do per second, if its rate is fixed. A failed read is repeated through each endpoint. */
 function quotaOf(
   { opsPerSecond, bases }: IntegrityWork,
   context: StageContext,

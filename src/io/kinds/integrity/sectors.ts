@@ -1,6 +1,8 @@
 /**
  * The contents of an integrity stage's objects. Each sector begins with a line of text that `strings` shows, continues with bytes that
  * depend only on that line, and ends with a CRC-32. Pure.
+ *
+ *   paceline version=0000000007 offset=4096 run=RUN object=agent-1.0.3.0.dat
  */
 
 import { crc32 } from 'node:zlib'
@@ -70,6 +72,7 @@ class Lines {
     return view.getInt32(offset + last, true) === line.getInt32(last, true)
   }
 
+  /** Puts `offset` into the line. It only overwrites the digits, unless there are more of them than before. */
   #moveTo(offset: number): void {
     if (offset < this.#longerAt) {
       for (let at = this.#digitsEnd - 1, rest = offset; rest > 0; at--, rest = (rest / 10) | 0)
@@ -124,7 +127,7 @@ function viewOf(data: Buffer): DataView {
 
 const checksumsBySize = new Map<number, number>()
 
-/** A sector that ends with its own CRC changes a running CRC in the same way whatever it contains. */
+/** Returns the CRC that all intact objects of this size have: a sector that ends with its own CRC changes a running CRC in one fixed way. */
 function checksumOfWhole(size: number): number {
   return checksumsBySize.getOrInsertComputed(size, () => {
     const sector = contentsOf({ run: '', name: '' }, 0, SECTOR_BYTES)
@@ -134,9 +137,7 @@ function checksumOfWhole(size: number): number {
   })
 }
 
-/**
- * Parses the line at the start of a sector: its run, object, offset and version. Null if the checksum is wrong, or there is no such line.
- */
+/** Parses the line at the start of a sector. Null if the checksum is wrong, or there is no such line. */
 export function labelOf(sector: Buffer): Label | null {
   if (crc32(sector.subarray(0, CHECKSUM_AT)) !== sector.readUInt32LE(CHECKSUM_AT)) return null
   const [, version, offset, run, name] = LINE.exec(sector.toString('utf8', 0, sector.indexOf('\n') + 1)) ?? []

@@ -5,7 +5,7 @@ import type { AuditNote } from '../../../work/kinds/integrity/audit-topic.ts'
 import type { Audited, IntegrityWork, Ledger } from '../../../work/kinds/integrity/data.ts'
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { recordsOf } from '../../../work/kinds/integrity/ledger.ts'
-import { unreadPath, withUnlisted } from '../../../work/kinds/integrity/load-findings.ts'
+import { unreadView, withUnlisted } from '../../../work/kinds/integrity/load-findings.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { resolveContainment } from '../../system/containment.ts'
@@ -70,10 +70,11 @@ export async function verifyLedgers(
     ...given,
     ...(isCopy ? { ledgers: ledgers.map(withoutStale), readers: [], audits: [] } : { ledgers, readers: all }),
     excuse: (audited) => whyNotLost(ledgers.find(({ writer }) => writer === audited.writer) ?? audited, all, given),
-    // The folder of a writer that finished may have been deleted on purpose since.
+    // A missing folder on the writer's mounted disk is a loss, unless the writer finished: then it may have been deleted on purpose.
     diskOf: (ledger) => {
-      const counts = ledger.home?.region === undefined ? isHere(ledger, all, given) && !ledger.isFinal : !isCopy
-      return counts ? ledger.home?.disk : undefined
+      const isOnDevice = ledger.home?.region !== undefined
+      const provesLoss = isOnDevice ? !isCopy : isHere(ledger, all, given) && !ledger.isFinal
+      return provesLoss ? ledger.home?.disk : undefined
     },
     writtenOf: ({ writer }, lane) => times.get(writer)?.[lane],
     place,
@@ -86,8 +87,9 @@ export async function verifyLedgers(
   for (const { ledger, audited: one } of audit.results()) {
     const { found } = one
     const isElsewhere = !isCopy && ledger.home?.disk !== undefined && !isHere(ledger, all, given)
-    const reason = found?.unchecked && isElsewhere ? { found: { ...found, reason: whyUnreadable(ledger) } } : {}
-    audited.push({ ...one, ...reason, ...((await audit.isOvertaken(ledger)) && { isBehind: true }) })
+    const explained =
+      found?.unchecked && isElsewhere ? { ...one, found: { ...found, reason: whyUnreadable(ledger) } } : one
+    audited.push((await audit.isOvertaken(ledger)) ? { ...explained, isBehind: true } : explained)
   }
   const folder = bases[0] + folderOf(ledgers[0].run)
   return { audited: isCopy ? audited : withOwnUnlisted(audited, all), folder, isCached: place.isCached() }
@@ -131,27 +133,24 @@ function whyNotLost(ledger: Ledger, all: readonly Ledger[], given: VerifyOptions
   return whyUnshared(ledger, readers)
 }
 
-/**
- * Returns the outcome of `verifyLedgers` for storage that can't be read: all objects are unchecked, except those that the run itself has
- * found wrong. `failure` says why.
- */
+/** Like `verifyLedgers`, for storage that can't be read: all objects are unchecked, except those that the run itself has found wrong. */
 export function unreadLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
   { bases, isCopy, all = ledgers, audits }: VerifyOptions,
   failure: string,
 ): Awaited<ReturnType<typeof verifyLedgers>> {
   const folder = bases[0] + folderOf(ledgers[0].run)
-  const paths = [{ ...unreadPath(folder), failure }]
+  const views = [{ ...unreadView(folder), failure }]
   const evidence = { ...(isCopy ? { readers: [] } : { readers: all, audits }), excuse: () => null }
   const audited = (isCopy ? ledgers.map(withoutStale) : ledgers).map((ledger) => {
     const objects = recordsOf(ledger).flatMap((record) => record.objects())
-    const items = objects.map((object, index) => ({ ledger, object, index, paths, isRightElsewhere: false }))
+    const items = objects.map((object, index) => ({ ledger, object, index, views, isRightElsewhere: false }))
     return resultOf(ledger, items, evidence).audited
   })
   return { audited: isCopy ? audited : withOwnUnlisted(audited, all), folder, isCached: false }
 }
 
-/** Leaves out the writers that another call audits. */
+/** Adds the objects that the load read corrupt and no ledger names, but not for the writers that another call audits. */
 function withOwnUnlisted(audited: readonly Audited[], all: readonly Ledger[]): Audited[] {
   const others = all.filter(({ writer }) => !audited.some((one) => one.writer === writer))
   return withUnlisted(audited, all).filter(({ writer }) => !others.some((one) => one.writer === writer))

@@ -26,6 +26,9 @@ import { isKvTrace, type KvRequest, type KvTrace, readKvTrace } from './trace.ts
 const GET = OPS.indexOf('get')
 const PUT = OPS.indexOf('put')
 
+/** The size of a block that isn't on the storage. */
+const NOT_STORED = -1
+
 /** Requests between two pauses, in which the agent answers other peers. */
 const REQUESTS_AT_ONCE = 500
 /** A block is common, like a system prompt, if this share of all requests and this many of them use it. */
@@ -74,8 +77,9 @@ export async function scriptOfTrace(
   const isOwn = (request: KvRequest): boolean => route(request) % context.agents.length === context.agentIndex
   await forEachInSlices(trace.requests, (request) => cache.serve(request, isOwn(request)), REQUESTS_AT_ONCE)
   const warnings = [...trace.warnings]
-  if (cache.all.every((size) => size === -1)) warnings.push(causeOf('TRACE_ALL_IN_MEMORY', {}))
-  const bytes = (work.sharing === 'isolated' ? cache.own : cache.all).reduce((sum, size) => sum + Math.max(0, size), 0)
+  if (cache.storedSizes.every((size) => size === NOT_STORED)) warnings.push(causeOf('TRACE_ALL_IN_MEMORY', {}))
+  const sizes = work.sharing === 'isolated' ? cache.ownSizes : cache.storedSizes
+  const bytes = sizes.reduce((sum, size) => sum + Math.max(0, size), 0)
   warnings.push(...checkSpaceIn(spec.folders, bytes, safeguards))
   const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
   const { counts, prefixes } = cache
@@ -118,9 +122,9 @@ class Cache {
   readonly rows = new ReplayRows()
   readonly prefixes: Prefix[] = []
   readonly counts = { requests: 0, blocks: 0, memoryHits: 0 }
-  /** Sizes of the blocks that any agent has put, and that this one has; -1 for the others. */
-  readonly all: Float64Array
-  readonly own: Float64Array
+  /** Sizes of the blocks that any agent has put, and that this one has put, by their numbers. */
+  readonly storedSizes: Float64Array
+  readonly ownSizes: Float64Array
   readonly #spec: KvCacheSpec
   readonly #tag: string
   /** Blocks in memory, the least recently used first. One iterator serves all evictions: a new one would pass every gap again. */
@@ -130,37 +134,42 @@ class Cache {
   constructor(spec: KvCacheSpec, blocks: number, tag: string) {
     this.#spec = spec
     this.#tag = tag
-    this.all = new Float64Array(blocks).fill(-1)
-    this.own = new Float64Array(blocks).fill(-1)
+    this.storedSizes = new Float64Array(blocks).fill(NOT_STORED)
+    this.ownSizes = new Float64Array(blocks).fill(NOT_STORED)
   }
 
+  /**
+   * Follows one request through the cache, and adds its operations if this agent serves it. A CSV trace says in `access` which tier had
+   * the block. That is followed unless the plan gives the memory a size. Otherwise `#memory` decides.
+   */
   serve({ at, blocks, access }: KvRequest, isOwn: boolean): void {
     const followsTrace = access !== undefined && this.#spec.memoryBlocks === null
-    const isAsked = access?.isEviction !== true
-    // An eviction that reads from memory is no hit.
-    if (!isAsked && !(followsTrace && (access.isWrite || access.isOnStorage))) return
+    const isEviction = access?.isEviction === true
+    // An eviction that reads from memory is no hit, and a simulated memory makes its own evictions.
+    const isFollowed = followsTrace && (access.isWrite || access.isOnStorage)
+    if (isEviction && !isFollowed) return
     const bytes = access?.bytes ?? this.#spec.blockBytes
     const gets: number[] = []
     for (const block of blocks) {
-      const isNew = access?.isWrite ?? this.all[block] === -1
+      const isNew = access?.isWrite ?? this.storedSizes[block] === NOT_STORED
       const isInMemory = followsTrace ? !access.isOnStorage : this.#use(block) && !isNew
-      if (!isInMemory) this.all[block] = Math.max(bytes, this.all[block] ?? 0)
+      if (!isInMemory) this.storedSizes[block] = Math.max(bytes, this.storedSizes[block] ?? 0)
       if (!isOwn) continue
       if (isInMemory) {
         if (!isNew) this.counts.memoryHits++
         continue
       }
       // Only operations of one agent keep their order, so each agent puts its own copy of a common block.
-      if (isNew || (this.own[block] ?? 0) < bytes) this.#add(PUT, block, bytes, at)
+      if (isNew || (this.ownSizes[block] ?? 0) < bytes) this.#add(PUT, block, bytes, at)
       if (!isNew) gets.push(this.#add(GET, block, bytes, at))
     }
-    if (!isOwn || !isAsked) return
+    if (!isOwn || isEviction) return
     this.counts.requests++
     this.counts.blocks += blocks.length
     if (gets.length > 0) this.prefixes.push({ at, gets, counts: { ...this.counts } })
   }
 
-  /** Returns whether the block was in memory. */
+  /** Makes a block the most recent one in memory, and evicts the oldest if that is full. Returns whether it was there before. */
   #use(block: number): boolean {
     const wasThere = this.#memory.delete(block)
     this.#memory.add(block)
@@ -171,7 +180,7 @@ class Cache {
   /** Returns the position of the operation. Names are like those of other puts, so a cleanup deletes them. */
   #add(op: number, block: number, bytes: number, at: number): number {
     const { folders } = this.#spec
-    if (op === PUT) this.own[block] = bytes
+    if (op === PUT) this.ownSizes[block] = bytes
     this.rows.add(op, `${folders[block % folders.length]}${this.#tag}block-${block}`, bytes, at)
     return this.rows.count - 1
   }

@@ -70,7 +70,7 @@ const row = z.object({
 })
 
 function readRequest(line: string): TraceLine {
-  // Hashes of 64 bits would lose digits as numbers.
+  // Hashes of 64 bits would lose digits as numbers, so long ones in lists get quotes: [1234567890123456789] becomes ["1234567890123456789"].
   const exact = line.replace(/([[,]\s*)(-?\d{16,})(?=\s*[,\]])/g, '$1"$2"')
   const { timestamp, hash_ids, parent_chat_id } = request.parse(JSON.parse(exact))
   // Qwen's traces name the parent of a chat, and count seconds.
@@ -107,17 +107,14 @@ export async function isKvTrace(file: string): Promise<boolean> {
   return /^\s*\{.*"(hash_ids|input_length)"/.test(first) || tableOf(first.trim()) !== null
 }
 
-/** A request without blocks takes memory too. */
+/** Counts the blocks in a line without parsing it. A request without blocks counts as one, because it takes memory too. */
 function blocksIn(line: string): number {
   if (!isRow(line)) return 0
   if (!line.trimStart().startsWith('{')) return tableOf(line) === null ? 1 : 0
   return /"hash_ids"\s*:\s*\[([^\]]*)/.exec(line)?.[1]?.split(',').length ?? 1
 }
 
-/**
- * Reads a KV cache trace, in JSONL or CSV, and returns its requests in order of time. Throws IoError BAD_LOG if it is damaged, or has more
- * than `most` blocks.
- */
+/** Reads a trace in JSONL or CSV. Throws IoError BAD_LOG if it is damaged, or has more than `most` blocks. */
 export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promise<KvTrace> {
   // Collecting the requests of a trace that is too long would take minutes and gigabytes, so they are counted first.
   const total = await sumOfLines(file, most, blocksIn).catch((error) => Promise.reject(unreadableLogError(file, error)))
@@ -134,7 +131,7 @@ export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promis
     if (!isRow(line)) return
     const header = line.startsWith('{') ? null : tableOf(line)
     if (header !== null) {
-      table = checked(header, `${file}:${number}`)
+      table = withAllColumns(header, `${file}:${number}`)
       return
     }
     try {
@@ -145,27 +142,28 @@ export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promis
       fault = new IoError('BAD_LOG', `${file}:${number}: ${describe(error)}. Correct or remove this line`)
     }
   }).catch((error) => Promise.reject(unreadableLogError(file, error)))
+
   if (!isWhole) fault = unreadableLogError(file, 'unexpected end of file')
   if (numbers.size === 0) throw fault ?? new IoError('BAD_LOG', `${file} has no requests with blocks`)
   const sorted = inOrder(requests)
   const origin = sorted[0]?.at ?? 0
-  const known = unitMs ?? unitOfDate(origin)
+  const knownUnitMs = unitMs ?? unitOfDate(origin)
   const warnings = [
     ...(fault === null ? [] : [causeOf('TRACE_ENDS_EARLY', { count: requests.length })]),
-    ...(known === null && looksLikeSeconds(sorted) ? [causeOf('TRACE_UNIT_UNSURE', {})] : []),
+    ...(knownUnitMs === null && looksLikeSeconds(sorted) ? [causeOf('TRACE_UNIT_UNSURE', {})] : []),
   ]
-  const timed = sorted.map((one) => ({ ...one, at: (one.at - origin) * (known ?? 1) }))
+  const timed = sorted.map((one) => ({ ...one, at: (one.at - origin) * (knownUnitMs ?? 1) }))
   return { requests: timed, blocks: numbers.size, warnings }
 }
 
-function checked(table: Table<Column>, where: string): Table<Column> {
+function withAllColumns(table: Table<Column>, where: string): Table<Column> {
   const missing = table.missing(['Timestamp', 'Operation', 'Object_Size_Bytes', 'Tier', 'Key'])
   if (missing.length === 0) return table
   const advice = 'Separate the columns with tabs, commas or semicolons'
   throw new IoError('BAD_LOG', `${where}: this trace has no column ${missing.join(', ')}. ${advice}`)
 }
 
-/** Requests with the same time keep the order of their lines. */
+/** Sorts requests by time, and numbers their blocks again. Requests with the same time keep the order of their lines. */
 function inOrder(requests: KvRequest[]): readonly KvRequest[] {
   if (requests.every(({ at }, index) => at >= (requests[index - 1]?.at ?? 0))) return requests
   const numbers = new Map<number, number>()

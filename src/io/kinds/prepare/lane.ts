@@ -92,25 +92,22 @@ export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
 const largeFilesOf = new WeakMap<Job, LargeFiles>()
 const surveyOf = new WeakMap<Job, Survey>()
 
-/**
- * Drives one lane of a prepare: it takes objects from the agent's share, puts those that don't exist, retries failed puts, and records the
- * outcomes.
- */
+/** Chooses the puts of one lane, retries those that fail, and records the outcomes. */
 export class PrepareLane implements Script {
   readonly #lane: LaneContext
   readonly #work: PrepareWork
   readonly #parts: readonly OwnPart[]
   /** Number of objects that JavaScript has to choose from `#parts`, and how many the lane takes at once. */
   #count: number
-  readonly #taken: number
+  readonly #takesAtOnce: number
   readonly #shuffle: Permutation | null
   readonly #large: LargeFiles
-  /** The objects that the lane has taken and not yet chosen. */
+  /** The lane has taken the items from `#item` up to `#itemsEnd`, and not yet chosen them. */
   #item = 0
-  #end = 0
+  #itemsEnd = 0
   /** Null if the lane needn't know beforehand what exists. */
   readonly #survey: Survey | null
-  #isLooking: boolean
+  #awaitsSurvey: boolean
   #failuresInARow = 0
   /** Objects that the lane had created at its last failure. */
   #createdBefore = 0
@@ -133,11 +130,11 @@ export class PrepareLane implements Script {
     )
     const isRemote = lane.job.remote !== null
     // Requests take long: with several objects at once, some lanes would end long before others.
-    this.#taken = isRemote ? 1 : CHOSEN_AT_ONCE
+    this.#takesAtOnce = isRemote ? 1 : CHOSEN_AT_ONCE
     // Otherwise a few files would wait in the queues of some lanes, while other lanes are idle.
     this.takesOne = job.syncsFiles === true
-    this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
-    this.#survey = this.#isLooking ? surveyOf.getOrInsertComputed(job, () => new Survey(lane, this.#parts)) : null
+    this.#awaitsSurvey = isRemote && !work.forceOverwrite && !work.skipVerification
+    this.#survey = this.#awaitsSurvey ? surveyOf.getOrInsertComputed(job, () => new Survey(lane, this.#parts)) : null
     this.#shuffle = work.strategy === 'parallel' ? new Permutation(this.#count, SHUFFLE_SEED) : null
   }
 
@@ -146,8 +143,8 @@ export class PrepareLane implements Script {
   }
 
   next(op: Operation): Next {
-    if (this.#isLooking) {
-      this.wait = this.#look()
+    if (this.#awaitsSurvey) {
+      this.wait = this.#runSurvey()
       return 'later'
     }
 
@@ -185,24 +182,24 @@ export class PrepareLane implements Script {
     return 'over'
   }
 
-  /** The time of the survey isn't part of the rate of puts. */
-  async #look(): Promise<void> {
+  /** Waits for the survey, and starts the measured time after it, so that it doesn't lower the rate of puts. */
+  async #runSurvey(): Promise<void> {
     await this.#survey?.complete()
 
     const { recorder, timing } = this.#lane
     recorder.set(HEAD.MEASURED_AT, performance.now() + timing.toEngineClock)
-    this.#isLooking = false
+    this.#awaitsSurvey = false
     this.wait = null
   }
 
   #nextItem(): number | null {
-    if (this.#item < this.#end) return this.#item++
+    if (this.#item < this.#itemsEnd) return this.#item++
 
-    const taken = takeNext(this.#lane, this.#count, this.#taken)
+    const taken = takeNext(this.#lane, this.#count, this.#takesAtOnce)
     if (taken === null) return null
 
     this.#item = taken.first + 1
-    this.#end = taken.end
+    this.#itemsEnd = taken.end
     return taken.first
   }
 

@@ -32,14 +32,13 @@ const MEET_MS = 5
 const LIST = OPS.indexOf('list')
 const STAT = OPS.indexOf('stat')
 
-/** Positions in the job's `cursors`, which lanes have from [0]: the threads that have ended the survey, and then its bits. */
+/** Slots in the job's `cursors`: the number of threads that have ended the survey, and then the bits. Slot 0 belongs to `takeNext`. */
 const THREADS_DONE = 1
 const BITS = 2
+const slotOf = (position: number): number => BITS + (position >>> 5)
+const bitOf = (position: number): number => 1 << (position & 31)
 
-/**
- * Allocates the shared `cursors` of a prepare, with a bit for each of `count` objects that says whether it exists: 12.5 MB for a hundred
- * million.
- */
+/** Allocates the `cursors` of a prepare, with a bit for each of `count` objects: 12.5 MB for a hundred million. */
 export function surveyMemory(count: number): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * (BITS + Math.ceil(count / 32)))
 }
@@ -54,7 +53,7 @@ interface Area {
   readonly store: HttpStore
 }
 
-/** Finds out before the first put which objects of the agent's share already exist on object storage. The lanes of one thread share it. */
+/** The lanes of one thread share one survey. */
 export class Survey {
   readonly #lane: LaneContext
   readonly #parts: readonly OwnPart[]
@@ -74,7 +73,7 @@ export class Survey {
 
   /** Whether the object at this position of the agent's share exists with the right size. */
   has(position: number): boolean {
-    return ((this.#lane.cursors[BITS + (position >>> 5)] ?? 0) & (1 << (position & 31))) !== 0
+    return ((this.#lane.cursors[slotOf(position)] ?? 0) & bitOf(position)) !== 0
   }
 
   async #run(): Promise<void> {
@@ -92,7 +91,7 @@ export class Survey {
     const lanes = Math.floor(lane.job.lanes / Math.max(1, Math.min(threads, all.length)))
     await forEachConcurrently(lane, this.#unknownIn(unlisted), lanes, async ([area, number]) => {
       // Any other problem than a missing object will make the put fail too, which reports it.
-      this.#note(area, number, await this.#look(area, number).catch(() => -1))
+      this.#noteIfRightSize(area, number, await this.#statSize(area, number).catch(() => -1))
     })
 
     Atomics.add(lane.cursors, THREADS_DONE, 1)
@@ -117,7 +116,7 @@ export class Survey {
     }
   }
 
-  /** False if the listing hasn't shown all that exists. */
+  /** Notes the objects that an area's listing shows. False if that may not be all: then each of the others is asked for. */
   async #list(area: Area): Promise<boolean> {
     const { part, section, store } = area
     const numberOf = numbersByPath(part.collection, (number) => isOwn(area, number))
@@ -137,7 +136,7 @@ export class Survey {
 
           isTrusted ||= await this.#confirms(area, number, sizes[at] as number)
           if (!isTrusted) return false
-          this.#note(area, number, sizes[at] as number)
+          this.#noteIfRightSize(area, number, sizes[at] as number)
         }
 
         namesLeft -= names.length
@@ -151,10 +150,10 @@ export class Survey {
     }
   }
 
-  /** Some servers still list objects that a cleanup has just deleted, or list the sizes that they have after compression. */
+  /** Checks the first listed object with a stat. Some servers still list deleted objects, or list sizes after compression. */
   async #confirms(area: Area, number: number, listedSize: number): Promise<boolean> {
     try {
-      return [listedSize, -1].includes(await this.#look(area, number))
+      return [listedSize, -1].includes(await this.#statSize(area, number))
     } catch (error) {
       return !isMissing(error)
     }
@@ -172,7 +171,7 @@ export class Survey {
   }
 
   /** Returns the object's size, or -1 if the server doesn't tell it. */
-  async #look({ part, store }: Area, number: number): Promise<number> {
+  async #statSize({ part, store }: Area, number: number): Promise<number> {
     const ref = new ObjectRef()
     ref.point(part.collection, part.index, number)
 
@@ -184,12 +183,12 @@ export class Survey {
     }
   }
 
-  #note(area: Area, number: number, size: number): void {
+  #noteIfRightSize(area: Area, number: number, size: number): void {
     if (size !== area.part.collection.sizeOf(number)) return
 
     const position = positionOf(area, number)
-    const bit = 1 << (position & 31)
-    const before = Atomics.or(this.#lane.cursors, BITS + (position >>> 5), bit)
+    const bit = bitOf(position)
+    const before = Atomics.or(this.#lane.cursors, slotOf(position), bit)
     if ((before & bit) !== 0) return
 
     this.#lane.recorder.add(HEAD.EXISTED, 1)

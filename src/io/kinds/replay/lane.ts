@@ -18,6 +18,10 @@ import { CopiedNames, Rounds } from './rounds.ts'
 /** Copies of one operation are spread over the time until the log's next one, but over no more than this, ms. */
 const SPREAD_MS_MAX = 1000
 
+/** The two counters of each object. A write waits for all earlier operations on it, and a read only for the writes. */
+const ALL_ENDED = 0
+const WRITES_ENDED = 1
+
 /** Gives one lane its operations from a log. Their positions in the log are in `Operation.item`. */
 export interface LogScript {
   /** One for each kind of operation, as in OPS. */
@@ -40,6 +44,7 @@ export class ReplayScript implements LogScript {
   readonly #work: ExecuteWork
   readonly #data: DataSpec
   readonly #lane: LaneContext
+  // These arrays are views of the shared memory that `LogPart` and `ReplayLog` describe.
   readonly #own: Uint32Array
   readonly #after: Uint32Array
   readonly #ended: Int32Array
@@ -89,6 +94,7 @@ export class ReplayScript implements LogScript {
   take(op: Operation): LaneAction | undefined {
     const rounds = this.#rounds.count
     do {
+      // The lanes share one count, which goes through all rounds of an operation (rounds.ts), and then to the next operation.
       const next = Atomics.add(this.#lane.cursors, 0, 1)
       if (next >= this.#own.length * rounds) return undefined
       op.item = this.#own[Math.floor(next / rounds)] ?? 0
@@ -107,15 +113,15 @@ export class ReplayScript implements LogScript {
 
   /** Whether the operations have ended that must come before this one. */
   tryEnter(op: Operation): boolean {
-    const counter = 2 * this.#placeOf(op) + (isWriting(this.#ops[op.item] ?? 0) ? 0 : 1)
+    const counter = 2 * this.#placeOf(op) + (isWriting(this.#ops[op.item] ?? 0) ? ALL_ENDED : WRITES_ENDED)
     return Atomics.load(this.#ended, counter) >= (this.#after[op.item] ?? 0)
   }
 
   /** Counts an operation as ended, so that later ones on its object may begin. */
   leave(op: Operation): void {
-    const all = 2 * this.#placeOf(op)
-    Atomics.add(this.#ended, all, 1)
-    if (isWriting(this.#ops[op.item] ?? 0)) Atomics.add(this.#ended, all + 1, 1)
+    const counters = 2 * this.#placeOf(op)
+    Atomics.add(this.#ended, counters + ALL_ENDED, 1)
+    if (isWriting(this.#ops[op.item] ?? 0)) Atomics.add(this.#ended, counters + WRITES_ENDED, 1)
   }
 
   get isScripted(): boolean {

@@ -57,7 +57,7 @@ function withoutPlaces(
   runtime: PlanRuntime,
 ): ValidationWork {
   const { targets, marked = [], space, works = [] } = work
-  const mayUse = (one: StageWork): boolean => {
+  const staysIn = (one: StageWork): boolean => {
     const uris = runtime.runnerOf(one).needsAnswer?.(one).uris ?? runtime.effectsOf(one).fills ?? []
     return !uris.some(isLeftOut)
   }
@@ -66,7 +66,7 @@ function withoutPlaces(
     ...work,
     targets: targets.filter(({ uri }) => !isLeftOut(uri)),
     marked: marked.filter((uri) => !isLeftOut(uri)),
-    works: works.filter(mayUse),
+    works: works.filter(staysIn),
     mayMountLater: true,
     ...(space && {
       space: {
@@ -105,14 +105,14 @@ class Validation {
     if (this.#failures.length === 0) await this.#checkSpaceAndLock()
 
     // Deno may hide the size of the memory.
-    const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
+    const memoryWarnings = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
     const deviceIds = this.#context.agents.length > 1 ? this.#runtime.devices.ids : []
     const found = {
       ...resultSince(startedAt),
       ...(this.#fioVersion !== '' && { fioVersion: this.#fioVersion }),
       ...(deviceIds.length > 0 && { forInventory: { deviceIds } }),
     }
-    const result = withCauses(found, [...this.#warnings, ...limits])
+    const result = withCauses(found, [...this.#warnings, ...memoryWarnings])
     const errors = this.#failures.map(({ error }) => error)
     return errors.length === 0 ? result : failResult(result, joinFailures(errors))
   }
@@ -129,7 +129,7 @@ class Validation {
       // A fio job only shows its folders when it is checked.
       if (this.#work.mayMountLater === true && codeOf(error) === 'NOT_MOUNTED') return
 
-      // What lies in a folder that has failed for the same reason isn't another place.
+      // A failure isn't noted if a folder above its target has failed for the same reason.
       const above = this.#failures.filter((one) => one.uri?.endsWith('/') && uri?.startsWith(one.uri))
       if (!above.some((one) => rootReasonOf(one.error) === rootReasonOf(error))) this.#failures.push({ error, uri })
     }
@@ -142,6 +142,7 @@ class Validation {
     const { containment } = runtime
     const { commands, agents = [], jobs = [], works = [], logs = [] } = this.#work
 
+    // The permission is the same for all commands.
     for (const command of commands.slice(0, 1)) await this.#attempt(() => checkExecAllowed(command, containment))
     for (const agent of agents.filter((name) => !context.agents.includes(name))) {
       const fault = `A command of "during" runs on ${agent}, which isn't an agent of this run`
@@ -229,7 +230,7 @@ class Validation {
   }
 }
 
-/** A tenant that only reads a folder may still be its owner, who prepares it. */
+/** Adds advice to a refused write. A tenant that only reads a folder is still asked to prepare it, unless the plan names another owner. */
 function adviseOtherOwner(error: unknown): never {
   if (codeOf(error) !== 'FORBIDDEN') throw error
 
@@ -251,7 +252,7 @@ function sampleIn(folder: string, { works = [] }: ValidationWork, context: Stage
   return null
 }
 
-/** Without the places that outer layers have added. */
+/** Returns the reason of an error's innermost cause, which doesn't name a place, so that equal problems can be compared. */
 function rootReasonOf(error: unknown): string {
   return error instanceof Error && error.cause instanceof Error ? rootReasonOf(error.cause) : describeReason(error)
 }
@@ -266,8 +267,8 @@ function joinFailures(failures: readonly unknown[]): IoError {
       messageOf(same[0]) + (others === 0 ? '' : ` (the same in ${others} more ${others === 1 ? 'place' : 'places'})`)
     )
   })
-  const told = reasons.slice(0, REASONS_MAX)
-  const rest = reasons.length - told.length
-  const text = rest > 0 ? `${told.join('; ')}; and ${rest} more` : told.join('; ')
+  const shown = reasons.slice(0, REASONS_MAX)
+  const rest = reasons.length - shown.length
+  const text = rest > 0 ? `${shown.join('; ')}; and ${rest} more` : shown.join('; ')
   return new IoError(first instanceof IoError ? first.code : 'FAILED', text, { cause: first })
 }

@@ -5,8 +5,8 @@ import { type Audited, EXAMPLES_MAX, type Finding, type Ledger } from './data.ts
 import { folderOf, writerOf } from './folder.ts'
 import { type Acknowledged, isPrompt, recordsOf } from './ledger.ts'
 
-/** The audit's reads of one object through one endpoint. */
-export interface Path {
+/** What the audit has seen of one object through one endpoint. */
+export interface View {
   readonly folder: string
   /** `open` in the end means unchecked. */
   state: 'open' | 'right' | 'lost' | 'corrupt'
@@ -26,7 +26,7 @@ export interface Item {
   readonly object: Acknowledged
   /** Among the objects of its ledger. */
   readonly index: number
-  readonly paths: readonly Path[]
+  readonly views: readonly View[]
   /** Another agent has read it right. */
   isRightElsewhere: boolean
 }
@@ -50,8 +50,8 @@ export function unaudited(ledger: Ledger): Audited {
  * Judges an object by the audit's reads through all endpoints. If a read found it wrong, it is `diverged` if another read was right, and
  * otherwise `corrupt` or `lost`. If none did, it is `right`, or `unchecked` if an endpoint hasn't answered.
  */
-export function verdictOf({ paths, isRightElsewhere }: Item): Kind | 'right' {
-  const has = (state: Path['state']): boolean => paths.some((path) => path.state === state)
+export function verdictOf({ views, isRightElsewhere }: Item): Kind | 'right' {
+  const has = (state: View['state']): boolean => views.some((view) => view.state === state)
   if (!has('lost') && !has('corrupt')) return has('open') ? 'unchecked' : 'right'
   if (has('right') || isRightElsewhere) return 'diverged'
   return has('corrupt') ? 'corrupt' : 'lost'
@@ -87,8 +87,8 @@ export function loadFindings(
   const examples = readers.flatMap((reader) => reader.examples.filter(({ kind }) => kind === 'corrupt'))
   const vanished = vanishedOf(writer, readers)
   return (item, isExcused) => {
-    const { object, paths } = item
-    const folder = paths[0]?.folder ?? ''
+    const { object, views } = item
+    const folder = views[0]?.folder ?? ''
     if (damaged.has(object.name)) {
       const example = examples.find(({ object: uri }) => uri.endsWith(`/${object.name}`))
       return example ?? findingWithDetail('corrupt', folder, object, 'damaged data during the load')
@@ -126,10 +126,10 @@ function vanishedOf(writer: string, readers: readonly Ledger[]): Map<string, { k
 export function judgeLoad(ledgers: readonly Ledger[]): Audited[] {
   const audited = ledgers.map((ledger): Audited => {
     const [folder, duringLoad] = [ledger.base + folderOf(ledger.run), loadFindings(ledger, ledgers)]
-    const paths = [unreadPath(folder)]
+    const views = [unreadView(folder)]
     const findings = recordsOf(ledger)
       .flatMap((record) => record.objects())
-      .flatMap((object, index) => duringLoad({ ledger, object, index, paths, isRightElsewhere: false }, false) ?? [])
+      .flatMap((object, index) => duringLoad({ ledger, object, index, views, isRightElsewhere: false }, false) ?? [])
     const [lost = [], corrupt = [], diverged = []] = ['lost', 'corrupt', 'diverged'].map((kind) =>
       findings.filter((one) => one.kind === kind),
     )
@@ -146,7 +146,7 @@ export function judgeLoad(ledgers: readonly Ledger[]): Audited[] {
 }
 
 /** Returns the state of an object that the audit hasn't yet read through this folder. */
-export function unreadPath(folder: string): Path {
+export function unreadView(folder: string): View {
   return { folder, state: 'open', wrong: null, wrongSince: 0, exists: false, oldReads: 0, oldMs: 0, failure: '' }
 }
 

@@ -1,4 +1,4 @@
-/** Makes the course of a log that `paceline capture` has written. */
+/** Reads a log of `paceline capture` into a `Course`: its calls with their times and waits, and the files that exist before and after. */
 
 import path from 'node:path'
 import { plural } from '../../../../shared/format.ts'
@@ -73,7 +73,7 @@ class CourseBuilder {
   readonly #unseen = new Set<string>()
   readonly #skipped = { count: 0, example: '' }
   /** By thread: its last call. */
-  readonly #lasts = new Map<number, number>()
+  readonly #lastCalls = new Map<number, number>()
   /** By thread and other thread: the last call of the other that it has waited for. */
   readonly #awaited = new Map<number, Map<number, number>>()
   /** By call: the latest time at which it may have ended in the recording, ms. */
@@ -138,7 +138,7 @@ class CourseBuilder {
 
     const at = this.#recording.count++
     this.#store(call as Rehearsed, at)
-    this.#time(logged, at, this.#order.waitsOf(call as Rehearsed, at, logged.thread))
+    this.#addTimes(logged, at, this.#order.waitsOf(call as Rehearsed, at, logged.thread))
   }
 
   #store({ op, file, to, place, offset, bytes, how }: Rehearsed, at: number): void {
@@ -154,10 +154,11 @@ class CourseBuilder {
   }
 
   /** Notes when a call began and ended, and which calls of other threads it waits for. `needed`: those that its names demand. */
-  #time({ thread, pause, took, doubt = 0, after = [] }: CapturedCall, at: number, needed: readonly number[]): void {
+  #addTimes({ thread, pause, took, doubt = 0, after = [] }: CapturedCall, at: number, needed: readonly number[]): void {
     const { threadOf, starts, ends, waits, follows } = this.#recording
-    const last = this.#lasts.get(thread)
+    const last = this.#lastCalls.get(thread)
     const pausedAfter = last === undefined ? after : [last, ...after]
+    // A call begins after its pause, and after the calls that it needs. The log's times are in µs.
     const startBy = (ends: Float64Array): number =>
       Math.max(latestOf(pausedAfter, ends) + pause / 1000 / this.#speed, latestOf(needed, ends))
 
@@ -166,7 +167,7 @@ class CourseBuilder {
     starts[at] = start
     ends[at] = start + took / 1000
     this.#latestEnds[at] = startBy(this.#latestEnds) + (took + doubt) / 1000
-    this.#lasts.set(thread, at)
+    this.#lastCalls.set(thread, at)
     if (after.length > 0) follows.add(at)
 
     const awaited = this.#awaited.getOrInsertComputed(thread, () => new Map())
@@ -184,12 +185,9 @@ class CourseBuilder {
 
     const { tree, places, mostOpen } = this.#rehearsal
     const originals = tree.originals.map((entry) => ({ ...entry, origin: entry.origin ?? '' }))
-    const found = originals
-      .filter(({ kind }) => kind !== 'folder')
-      .map(({ origin, firstSize }) => [origin, firstSize] as const)
-    const [first, last] = [found, [...tree.files()]].map((files) =>
-      files.map(([name, size]) => [this.#numberOf(name), size] as const),
-    )
+    const originalFiles = originals.filter(({ kind }) => kind !== 'folder')
+    const filesBefore = originalFiles.map(({ origin, firstSize }) => [this.#numberOf(origin), firstSize] as const)
+    const filesAfter = [...tree.files()].map(([name, size]) => [this.#numberOf(name), size] as const)
     const folders = originals.filter(({ kind }) => kind === 'folder').map(({ origin }) => origin)
     const shorten = shortenerFor([...this.#names.keys()], file)
     const names = [...this.#names.keys()].map((name) => ({ path: shorten(name), base: 0 }))
@@ -198,20 +196,18 @@ class CourseBuilder {
     const empty = new SharedArrayBuffer(0)
     return {
       log: {
-        ...{
-          count,
-          ops: sharedStart(ops, count),
-          nameOf: sharedStart(nameOf, count),
-          bytes: sharedStart(bytes, count),
-        },
+        count,
+        ops: sharedStart(ops, count),
+        nameOf: sharedStart(nameOf, count),
+        bytes: sharedStart(bytes, count),
         // The threads of a program share its files, so one agent plays a whole copy.
         ...{ shares: new SharedArrayBuffer(4 * count), sizes: empty, starts: empty, after: empty },
         names: await packNames([''], names),
         calls: { ...columns, ...tracksOf(this.#recording), handleCount: places },
         warnings: [...(isWhole ? [] : [causeOf('LOG_ENDS_EARLY', { where: file, count })]), ...this.#warnings()],
       },
-      before: this.#sizesOf(first ?? []),
-      after: this.#sizesOf(last ?? []),
+      before: this.#sizesOf(filesBefore),
+      after: this.#sizesOf(filesAfter),
       folders: folders.map((folder) => `${shorten(folder)}/`),
       peak: tree.peak,
       recordedMs: recordedTime(ends, this.#latestEnds),

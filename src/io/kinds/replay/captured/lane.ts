@@ -1,4 +1,4 @@
-/** Gives a lane the calls of one track of a captured log, in one copy. io/native/calls.c performs them. */
+/** Gives a lane the calls of one track (the program's threads that ran in turn) in one copy of a log. io/native/calls.c performs them. */
 
 import { formOf } from '../../../../work/contents/form.ts'
 import { CALLS } from '../../../../work/kinds/replay/captured-rows.ts'
@@ -20,7 +20,7 @@ const OPEN = CALLS.indexOf('open')
 const THE_FOLDER = Buffer.from('.')
 const RANDOM = formOf({ fill: 'random', dedupFactor: 1, compressFactor: 1 })
 
-/** It is also the store of its operations, because it has all that their requests need. */
+/** Chooses the calls, holds each back until those that it waits for have ended, and writes its request into the lane's queue. */
 export class CapturedScript implements LogScript, QueueStore {
   readonly isScripted = false
   /** Calls may be written ahead: a lane performs them in order. */
@@ -127,6 +127,7 @@ export class CapturedScript implements LogScript, QueueStore {
     const pauseMs = this.#savedMs >= PAUSE_MS_MIN ? this.#savedMs : 0
     this.#savedMs -= pauseMs
 
+    // A call uses the fields of a request for its own values: ENTRY is the call, PART its open file, NUMBER its flags, and PICK its pause.
     words[word + REQUEST_WORD.KIND] = KIND.CALL | (followsWaits[item] === 1 ? FLAG.FOLLOWS << UPPER_HALF : 0)
     words[word + REQUEST_WORD.ENTRY] = kinds[item] ?? 0
     words[word + REQUEST_WORD.PART] = handle < 0 ? -1 : this.#round * handleCount + handle
@@ -138,7 +139,8 @@ export class CapturedScript implements LogScript, QueueStore {
     words[word + REQUEST_WORD.NAME] = item
     words[word + REQUEST_WORD.PLACE] = this.#copy ^ this.#variant
     words[word + REQUEST_WORD.FORM] = RANDOM.copies | (RANDOM.filled << UPPER_HALF)
-    if (handle >= 0 && kinds[item] !== OPEN) return
+    const needsPaths = handle < 0 || kinds[item] === OPEN
+    if (!needsPaths) return
 
     this.#files.writeHeld(op, queue, slot, this.#folder)
     queue.writePaths(slot, this.#pathOf(this.#nameOf[item] ?? 0), this.#pathOf(targets[item] ?? 0))

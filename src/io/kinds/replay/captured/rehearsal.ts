@@ -23,7 +23,8 @@ export interface Rehearsed extends Pick<CapturedCall, 'op' | 'to'> {
   readonly size?: 'grows' | 'set'
 }
 
-type Changes = Partial<Rehearsed>
+/** What the rehearsal has found out about a call. The methods return null instead if the call can't be repeated. */
+type Derived = Partial<Rehearsed>
 
 interface OpenFile {
   readonly entry: Entry
@@ -43,7 +44,7 @@ const NEEDS: Partial<Record<CallName, Entry['kind']>> = {
   rmdir: 'folder',
 }
 
-/** Follows one log from its first call on. */
+/** Follows one log. `tree.expect` takes an unknown name to have existed before it, and `settled` decides an entry's kind if that is open. */
 export class Rehearsal {
   readonly tree = new Tree()
   /** The places for open files that a copy needs, and the most that are open at once. */
@@ -56,13 +57,13 @@ export class Rehearsal {
   /** Returns the call as the replay makes it. Null if it can't be repeated, because it depends on what another program has done. */
   play(call: CapturedCall): Rehearsed | null {
     const { op, file = '', to, handle, offset = 0, bytes = 0, how = [] } = call
-    let changes: Changes | null
-    if (op === 'open') changes = this.#openFile(call)
-    else changes = handle === undefined ? this.#byName(call) : this.#byHandle(call, handle)
-    return changes && { op, file, to, place: -1, offset, bytes, how, changesName: false, ...changes }
+    let derived: Derived | null
+    if (op === 'open') derived = this.#openFile(call)
+    else derived = handle === undefined ? this.#byName(call) : this.#byHandle(call, handle)
+    return derived && { op, file, to, place: -1, offset, bytes, how, changesName: false, ...derived }
   }
 
-  #openFile({ file = '', handle, thread, how = [] }: CapturedCall): Changes | null {
+  #openFile({ file = '', handle, thread, how = [] }: CapturedCall): Derived | null {
     const { tree } = this
     if (handle === undefined || this.#open.has(handle) || (file !== '' && !tree.folderAround(file))) return null
 
@@ -85,7 +86,7 @@ export class Rehearsal {
     return { place, how: waysToOpen(how, found, entry), changesName: found === undefined, ...emptied }
   }
 
-  #byHandle({ op, thread, offset, bytes = 0, asked, how = [] }: CapturedCall, handle: number): Changes | null {
+  #byHandle({ op, thread, offset, bytes = 0, asked, how = [] }: CapturedCall, handle: number): Derived | null {
     const open = this.#open.get(handle)
     if (open === undefined) return null
     const { entry, place } = open
@@ -115,7 +116,7 @@ export class Rehearsal {
     }
   }
 
-  #byName({ op, file = '', to, bytes = 0, how = [] }: CapturedCall): Changes | null {
+  #byName({ op, file = '', to, bytes = 0, how = [] }: CapturedCall): Derived | null {
     const { tree } = this
     if (op === 'stat') return how.includes('may-fail') || tree.expect(file) === undefined ? { how: ['may-fail'] } : {}
     if (op === 'mkdir' || op === 'symlink') {
@@ -142,7 +143,8 @@ export class Rehearsal {
   /** Removes an entry. False if that isn't possible. */
   #remove(op: CapturedCall['op'], entry: Entry, file: string): boolean {
     const isFolder = entry.kind === 'folder'
-    if (op === 'rmdir' ? !isFolder || !isEmpty(entry) : op !== 'delete' || isFolder) return false
+    const isPossible = isFolder ? op === 'rmdir' && isEmpty(entry) : op === 'delete'
+    if (!isPossible) return false
     this.tree.name(file, null)
     this.tree.release(entry)
     return true
