@@ -34,7 +34,7 @@ const ALLOWED: readonly (readonly [file: string, code: string])[] = [
   ['cli/launch/remote/program.ts', 'Command failed'],
   ['cli/launch/kubernetes/pod-start.ts', 'last.message'],
   ['cli/launch/kubernetes/pod-template.ts', '(error as Error).message'],
-  ['cli/launch/kubernetes/pods.ts', 'HOPELESS'],
+  ['cli/launch/kubernetes/pod-status.ts', 'HOPELESS'],
   // Placeholders of templates, a code, and a path.
   ['criteria/causes/cause.ts', '{agents}'],
   ['report/warnings.ts', 'const isShown'],

@@ -42,78 +42,74 @@ export interface PeerSet {
   flags(): Partial<Options<'run'>>
   /** Starts the peers. `onFailure` gets the error of a peer that fails afterwards. After a stop, `leave` may be called meanwhile. */
   start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers>
-  /**
-   * Stops the peers or lets them go on, depending on how the plan has ended, and releases what the launcher holds. Called once, also after
-   * an error.
-   */
+  /** Stops the peers unless the plan goes on, and releases what the launcher holds. Called once, also after an error. */
   leave(leaving: Leaving): Promise<void>
 }
 
-/** The command line, or a program. */
+/** Who has asked for the run: the command line, or a program that calls `runPlan`. */
 export interface Caller extends Pick<SessionOptions, 'stop' | 'onView' | 'noted'> {
   readonly onEnd?: (end: Outcome, runId: string) => void
 }
 
 type Run = Pick<NewRun, 'command' | 'runId' | 'plan'>
 
+/** Whether the plan has started: `no` until it is submitted or if it is refused, `unknown` until the agents answer, and then `yes`. */
+interface PlanState {
+  started: Answer
+}
+
 /** Returns the run ID that the flags name, or else a new one that begins with `prefix`. */
 export function runIdOf({ cleanupRun, runId }: Options<'run'>, prefix: string): string {
   return cleanupRun ?? runId ?? `${prefix}-${randomBytes(4).toString('hex')}`
 }
 
-/**
- * Starts a launcher's peers, submits the plan and follows it, and passes its outcome to `caller.onEnd`. Resolves to that outcome. Whatever
- * happens, it stops the peers and fetches their files before it settles.
- */
-export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<Outcome> {
+/** Runs the plan, and passes its outcome to `caller.onEnd`. Whatever happens, it leaves the peers before it settles. */
+export async function runOnPeers(peerSet: PeerSet, run: Run, caller: Caller): Promise<Outcome> {
   const { command, runId } = run
-  await using live = await startLiveView(command, { runId, isAttachable: !set.isHere })
+  await using live = await startLiveView(command, { runId, isAttachable: !peerSet.isHere })
   // `follow` keeps this up to date, because the peers must be left in the right way even if it throws.
-  const known: { started: Answer } = { started: 'no' }
+  const planState: PlanState = { started: 'no' }
 
   let heard: Heard
   try {
-    heard = await follow(set, { ...run, live }, caller, known).catch(quitIfStopped)
+    heard = await follow(peerSet, { ...run, live }, caller, planState).catch(quitIfStopped)
   } catch (error) {
     live?.failed(error)
     const aftermath = newAftermath()
-    await set.leave({ started: known.started, end: null, quit: quitFromNow(), aftermath })
+    await peerSet.leave({ started: planState.started, end: null, quit: quitFromNow(), aftermath })
     sayAftermath(aftermath)
     throw error
   }
 
   const outcome = await endRun(heard, {
-    started: known.started,
-    leave: (leaving) => set.leave(leaving),
+    started: planState.started,
+    leave: (leaving) => peerSet.leave(leaving),
     tell: (end) => caller.onEnd?.(end, runId),
   })
   await live?.linger(outcome, caller.stop.orderly)
   return outcome
 }
 
-/**
- * Starts and joins the peers, submits the plan and follows it to its end. It updates `known.started`. A peer that can't start ends the run
- * at once. Once the plan has started, its policy decides about lost peers.
- */
+/** Starts the peers, and follows the plan to its end. A peer that fails before the plan starts ends the run; later, the policy decides. */
 async function follow(
-  set: PeerSet,
+  peerSet: PeerSet,
   { command, runId, live, ...run }: Run & { readonly live: LiveView | null },
   caller: Caller,
-  known: { started: Answer },
+  planState: PlanState,
 ): Promise<Heard> {
   const { stop } = caller
   await using servers = await startServers(command, stop.orderly)
 
-  const failed = new AbortController()
+  const startFailure = new AbortController()
   const onFailure = (error: unknown): void => {
-    if (known.started !== 'yes') failed.abort(error)
+    if (planState.started !== 'yes') startFailure.abort(error)
   }
-  const peers = await unlessAborted(stop.orderly, set.start(stop, onFailure))
+  const peers = await unlessAborted(stop.orderly, peerSet.start(stop, onFailure))
   const { plan = run.plan, names } = peers
   checkCommandsHaveAgents(plan, names)
 
-  await using mesh = await join(peers, AbortSignal.any([stop.orderly, failed.signal]))
-  known.started = 'unknown'
+  await using mesh = await join(peers, AbortSignal.any([stop.orderly, startFailure.signal]))
+  planState.started = 'unknown'
   const end = await followSession({
     mesh,
     runId,
@@ -129,18 +125,19 @@ async function follow(
     stop,
     watcher: live?.follow({ mesh, plan, names, isAttached: false }),
     servers,
-    failed: failed.signal,
+    failed: startFailure.signal,
     onView: (view) => {
       caller.onView?.(view)
       peers.session.onView?.(view)
     },
     onStarted: () => {
-      known.started = 'yes'
+      planState.started = 'yes'
       peers.onStarted?.(mesh)
     },
   })
-  if (end.is === 'refused') known.started = 'no'
-  else if (end.plan > 0) known.started = 'yes'
+  // `end.plan` is the plan's number, which only an accepted plan has.
+  if (end.is === 'refused') planState.started = 'no'
+  else if (end.plan > 0) planState.started = 'yes'
   return await peers.conclude(end)
 }
 

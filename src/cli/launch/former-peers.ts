@@ -16,10 +16,10 @@ import { say } from '../terminal/say.ts'
 import { launcherOfRun } from './launchers.ts'
 import { SCRATCH_PREFIX } from './local/local-peers.ts'
 import { findRun } from './remote/find-run.ts'
-import { planHosts } from './remote/host-list.ts'
 import { abortCommand, attachCommand, type Launcher } from './remote/launcher.ts'
 import { ownFilesOf, placeIn } from './remote/leave-hosts.ts'
 import { fetchFiles, type PeerFolder, removeFolder } from './remote/peer-folder.ts'
+import { planHosts } from './remote/plan-hosts.ts'
 import { loadRun } from './remote/run-state.ts'
 
 export interface FormerPeers {

@@ -17,7 +17,7 @@ import { say } from '../terminal/say.ts'
 import { CounterFile } from './counter-file.ts'
 
 type Flags = Pick<Options<'run'>, 'http' | 'httpTokenFile' | 'linger'>
-type Live = typeof import('../../agent/live/mod.ts')
+type LiveModule = typeof import('../../agent/live/mod.ts')
 
 interface Run {
   readonly runId: string
@@ -32,13 +32,10 @@ interface Followed {
   readonly isAttached: boolean
 }
 
-/** Without readers, the command ends sooner than this. */
+/** If readers keep the command alive for this long after its plan, it says how to close the live view. */
 const LINGER_TOLD_MS = 3000
 
-/**
- * Starts the command's web server for the live view and the metrics; null without `--http`. Call it before any agent starts: it throws if
- * the address or the token can't be used.
- */
+/** Starts the web server; null without `--http`. Call it before any agent starts: it throws if the address or the token can't be used. */
 export async function startLiveView(flags: Flags, run: Run): Promise<LiveView | null> {
   const at = splitHostPort(flags.http ?? '')
   if (at === null) return null
@@ -54,16 +51,17 @@ async function readForPage(dir: string): Promise<ResultFolder> {
 }
 
 interface Parts {
-  readonly live: Live
+  readonly live: LiveModule
   readonly server: HttpServer
+  /** Keeps the counters of the metrics for a command that attaches later. Null if none can. */
   readonly counters: CounterFile | null
   readonly runId: string
   readonly lingerMs: number | null
 }
 
-/** Serves the live view and the metrics of the plan that a command follows, and shows the results at its end. */
 export class LiveView {
   readonly #parts: Parts
+  /** Null until there is a plan or a result to show. */
   #pages: CommandPages | null = null
   #hasWarned = false
 
@@ -71,7 +69,7 @@ export class LiveView {
     this.#parts = parts
   }
 
-  /** Opens the pages, which have answered 503 so far. The session feeds them through the result. */
+  /** Opens the pages, which have answered 503 so far. The session feeds them through the returned watcher. */
   follow({ mesh, plan, names = [], isAttached }: Followed): Watcher {
     const pages = this.#open(mesh, names, isAttached)
     return {
@@ -95,9 +93,9 @@ export class LiveView {
     await this.#parts.counters?.remove()
     if (summary === null) return
 
-    const read = this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs))
-    using _telling = setTimeout(() => say('The live view stays open. Press Ctrl-C to close it.'), LINGER_TOLD_MS)
-    await untilAborted(stop, read)
+    const readersGone = this.#showEnd(end, summary).then((pages) => pages?.unread(this.#parts.lingerMs))
+    using _hint = setTimeout(() => say('The live view stays open. Press Ctrl-C to close it.'), LINGER_TOLD_MS)
+    await untilAborted(stop, readersGone)
   }
 
   /** Shows the error with which the command ends, if its plan never started. */
@@ -112,9 +110,11 @@ export class LiveView {
     const { status } = summary
 
     this.#safely(() => {
-      // The plan may have ended before this command attached.
-      if (folder) (this.#pages ?? this.#open(null, [], false)).conclude(folder)
-      else if (status !== 'running') this.#pages?.finished({ ...summary, status })
+      if (folder) {
+        // No pages are open if the plan had ended before this command attached.
+        const pages = this.#pages ?? this.#open(null, [], false)
+        pages.conclude(folder)
+      } else if (status !== 'running') this.#pages?.finished({ ...summary, status })
       if (results !== null) this.#pages?.wroteResults(results.dir)
     })
     return this.#pages

@@ -28,10 +28,7 @@ export const TOLD_WAIT_MS = 800
 /** More agents than this share a line. */
 const NAMED_MAX = 3
 
-/**
- * Returns the minimum time between two status lines of a stage that has run for `elapsedMs`. Long stages get fewer lines: one each time
- * that a twentieth more has passed, at least every 10 minutes.
- */
+/** Returns the least time between two status lines: a twentieth of the stage's time so far, but at most 10 minutes. */
 export function plainPauseMs(elapsedMs: number): number {
   // Timers come a little early or late.
   return Math.min(PLAIN_PAUSE_MAX_MS, elapsedMs / 20) - PLAIN_INTERVAL_MS / 10
@@ -48,8 +45,8 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
   if (after.unilateral && !before.unilateral) lines.push('Continuing without a quorum; the results will say so')
   lines.push(...delayChanges(before, after), ...silenceChanges(before, after), ...agentChanges(before, after))
   lines.push(...releaseChanges(before, after))
-  const known = new Set(before.agents.flatMap(({ peer, awaitedMs }) => (awaitedMs === undefined ? [] : peer)))
-  const awaited = describeAwaited(after.agents.filter(({ peer }) => !known.has(peer)))
+  const awaitedBefore = new Set(before.agents.flatMap(({ peer, awaitedMs }) => (awaitedMs === undefined ? [] : peer)))
+  const awaited = describeAwaited(after.agents.filter(({ peer }) => !awaitedBefore.has(peer)))
   if (awaited !== '') lines.push(awaited)
   if (after.sequence !== before.sequence && after.skipped !== '' && after.skipped !== before.skipped) {
     lines.push(
@@ -59,10 +56,13 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
   return lines
 }
 
+/** Returns a line for each agent that a planned fault, such as `--slow`, has begun to delay. */
 function delayChanges(before: PlanView, after: PlanView): string[] {
-  const known = new Map(before.agents.map(({ peer, progress }) => [peer, progress?.delay]))
+  const delayBefore = new Map(before.agents.map(({ peer, progress }) => [peer, progress?.delay]))
   return after.agents.flatMap(({ peer, name, progress }) =>
-    progress?.delay === undefined || progress.delay === known.get(peer) ? [] : `${name} is ${HIT_BY[progress.delay]}`,
+    progress?.delay === undefined || progress.delay === delayBefore.get(peer)
+      ? []
+      : `${name} is ${HIT_BY[progress.delay]}`,
   )
 }
 
@@ -88,16 +88,18 @@ export function plainWait(view: PlanView): string[] {
 }
 
 function silenceChanges(before: PlanView, after: PlanView): string[] {
-  const known = new Set(silentIn(before.agents).map(({ peer }) => peer))
-  const fallen = describeSilent(after.agents.filter(({ peer }) => !known.has(peer)))
-  return fallen === '' ? [] : [fallen]
+  const silentBefore = new Set(silentIn(before.agents).map(({ peer }) => peer))
+  const newlySilent = describeSilent(after.agents.filter(({ peer }) => !silentBefore.has(peer)))
+  return newlySilent === '' ? [] : [newlySilent]
 }
 
 function agentChanges(before: PlanView, after: PlanView): string[] {
-  const old = new Map(before.agents.map(({ peer, state }) => [peer, state]))
-  const changed = after.agents.filter(({ peer, state }) => state !== old.get(peer))
-  const known = new Set(before.agents.map(({ name }) => name))
-  const isBack = ({ peer, name }: AgentView) => (old.has(peer) ? old.get(peer) === 'dead' : known.has(name))
+  const stateBefore = new Map(before.agents.map(({ peer, state }) => [peer, state]))
+  const changed = after.agents.filter(({ peer, state }) => state !== stateBefore.get(peer))
+  const namesBefore = new Set(before.agents.map(({ name }) => name))
+  // An agent comes back as the same peer after a silence, or as a new peer with its old name after a restart.
+  const isBack = ({ peer, name }: AgentView) =>
+    stateBefore.has(peer) ? stateBefore.get(peer) === 'dead' : namesBefore.has(name)
   const dead = changed.filter(({ state }) => state === 'dead')
   const groups = [
     [`was ${KILLED}`, `were ${KILLED}`, dead.filter(({ isKilled }) => isKilled)],
@@ -106,17 +108,17 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
     ['was excluded', 'were excluded', changed.filter(({ state }) => state === 'excluded')],
     ['failed', 'failed', changed.filter(({ state }) => state === 'failed')],
   ] as const
-  return groups.flatMap(([one, many, agents]) => {
+  return groups.flatMap(([ofOne, ofMany, agents]) => {
     const names = agents.map(({ name }) => name)
     return names.length > NAMED_MAX
-      ? `${names.length} agents ${many}: ${someOf(names)}`
-      : agents.map((agent) => `${agent.name} ${one}${whatIsKnown(agent)}`)
+      ? `${names.length} agents ${ofMany}: ${someOf(names)}`
+      : agents.map((agent) => `${agent.name} ${ofOne}${detailsOfLoss(agent)}`)
   })
 }
 
-function whatIsKnown(agent: AgentView): string {
-  const known = agent.state === 'dead' && !agent.isKilled ? describeLoss(agent) : ''
-  return known && ` (${known})`
+function detailsOfLoss(agent: AgentView): string {
+  const details = agent.state === 'dead' && !agent.isKilled ? describeLoss(agent) : ''
+  return details === '' ? '' : ` (${details})`
 }
 
 /** "a (-41%)" for each running agent that is far below the median, the slowest first. */
@@ -124,33 +126,24 @@ export function slowIn({ agents, stages, sequence }: PlanView): string[] {
   return slowAgentsNow(agents, stages[sequence - 1]).map(({ name, percent }) => `${name} (-${percent}%)`)
 }
 
-/**
- * Returns the line that says which stage has started between two views. Empty if none has, or if it is a further step of a sweep whose
- * previous step was left out.
- */
+/** Returns the line that says which stage has started between two views, if any. */
 export function plainStart(before: PlanView, after: PlanView): string[] {
   const name = stageName(after, after.sequence)
   if (after.sequence === before.sequence || name === '') return []
-  // After a step that was left out, the other steps of its curve are left out too.
+  // After a step that was left out, the other steps of its curve are left out too. Their names only differ after the last dash.
   const curveOf = (step: string): string => step.replace(/-[^-]*$/, '')
   if (after.skipped !== '' && curveOf(name) === curveOf(stageName(before, before.sequence))) return []
   const agents = before.sequence === 0 ? ` on ${someOf(after.agents.map((agent) => agent.name))}` : ''
   return [`stage ${after.sequence} of ${after.stages.length} (${name}): started${agents}`]
 }
 
-/**
- * Formats the current rate and throughput, or says why they are unknown. Operations that count no bytes, such as those on names and locks,
- * have no throughput.
- */
+/** Formats the current rate and throughput, or says why they are unknown. Operations without bytes, such as locks, have no throughput. */
 export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
   if (silence !== '') return [silence]
   return [`${formatRate(opsPerSecond)} ops/s`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
 }
 
-/**
- * Says how long the plan still takes: "whole plan: 7h 58m left, plus cleanup". Empty if that is unknown, or if the stage's own time says
- * the same.
- */
+/** Such as "whole plan: 7h 58m left, plus cleanup". Empty if that is unknown, or if the stage's own time says the same. */
 export function planLeftIn({ stages, sequence }: PlanView, { planLeft }: Totals): string {
   const hasMore = stages.slice(sequence).some(({ expectedSeconds }) => expectedSeconds !== null)
   return planLeft === null || !hasMore ? '' : `whole plan: ${printable(describePlanLeft(planLeft))}`

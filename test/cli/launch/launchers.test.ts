@@ -2,8 +2,11 @@
 
 import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
-import { podList, readPods, runLabel } from '../../../src/cli/launch/kubernetes/pods.ts'
-import { planHosts, readHostList, readHostsFile } from '../../../src/cli/launch/remote/host-list.ts'
+import { readPods } from '../../../src/cli/launch/kubernetes/pod-status.ts'
+import { podList, runLabel } from '../../../src/cli/launch/kubernetes/pods.ts'
+import { readHostList } from '../../../src/cli/launch/remote/host-list.ts'
+import { readHostsFile } from '../../../src/cli/launch/remote/hosts-file.ts'
+import { planHosts } from '../../../src/cli/launch/remote/plan-hosts.ts'
 
 describe('a list of hosts', () => {
   it.each([

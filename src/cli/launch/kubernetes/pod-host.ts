@@ -7,8 +7,8 @@ import { HostError } from '../../../shared/system/host-error.ts'
 import { printable } from '../../../shared/width.ts'
 import { BROKEN_OFF, Host, type Input, type Output } from '../remote/host.ts'
 import { KeptProgram } from '../remote/keeper.ts'
+import type { Pod } from './pod-status.ts'
 import { CONTAINER } from './pod-template.ts'
-import type { Pod } from './pods.ts'
 
 /** Some container runtimes kill a command when its connection ends, but not its children. */
 const IN_BACKGROUND = 'exec 4<&0; "$@" <&4 4<&- & wait $!'

@@ -1,7 +1,8 @@
 /** What pods that don't run yet are waiting for, how long that may take, and what the user can do about it. Pure. */
 
 import { z } from 'zod'
-import { claimOf, type Pod } from './pods.ts'
+import type { Pod } from './pod-status.ts'
+import { claimOf } from './pods.ts'
 
 /** Time for pulling an image and attaching volumes. */
 const START_MS = 300_000

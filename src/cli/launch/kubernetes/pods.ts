@@ -1,6 +1,5 @@
-/** The pods of a run on Kubernetes: their manifests, and what their status means. Pure. */
+/** The names and manifests of a run's pods on Kubernetes. Pure. */
 
-import { z } from 'zod'
 import { sha256 } from '../../../shared/sha256.ts'
 import { CONTAINER, mergeManifests, type PodTemplate, peerOf, RUN_LABEL } from './pod-template.ts'
 
@@ -17,7 +16,7 @@ export const OWN_CLAIM_LABEL = 'paceline/outlives-pod'
  * The first process of a pod; the peer is started beside it. On SIGTERM it lets the peer leave the run first. It ends after a day
  * without a peer, so that forgotten pods free their nodes.
  */
-const WAIT = `
+const FIRST_PROCESS = `
 has_peer() { for file in ${CACHE}/paceline/runs/*/pid; do kill -0 "$(head -n 1 "$file" 2> /dev/null)" 2> /dev/null && return 0; done; return 1; }
 trap 'for file in ${CACHE}/paceline/runs/*/pid; do kill "$(head -n 1 "$file")"; done 2> /dev/null; while has_peer; do sleep 0.1; done; exit 0' TERM
 minutes=0
@@ -27,13 +26,14 @@ while [ $minutes -lt 1440 ]; do
 done
 `
 
+/** An existing claim that all pods share, or a new volume for each pod. `path`: where the pods mount it. */
 export type Volume =
   | { readonly claim: string; readonly path: string }
   | { readonly storageClass: string; readonly size: string; readonly path: string }
 
 export interface PodOptions {
   readonly agents: number
-  /** The image and the user come before those of the template. Null: the command line names none. */
+  /** The image and the user override those of the template. Null: the command line names none. */
   readonly image: string | null
   readonly user: { readonly uid: number; readonly gid: number } | null
   readonly template: PodTemplate
@@ -52,10 +52,7 @@ export function runLabel(runId: string): string {
   return `${plain.slice(0, 31)}-${sha256(runId).slice(0, 8)}`
 }
 
-/**
- * Tells whether Paceline itself creates and deletes a volume claim for each pod. It does with `--storage-class` if lost pods are replaced,
- * because the volume must then outlive its pod. Otherwise Kubernetes deletes an ephemeral claim with its pod.
- */
+/** Whether Paceline creates and deletes a claim for each pod, so that the volume outlives a lost pod. Other new claims are ephemeral. */
 export function hasOwnClaims({ volume, isReplaced }: PodOptions): boolean {
   return isReplaced === true && volume !== null && 'storageClass' in volume
 }
@@ -72,7 +69,9 @@ export function podList(runId: string, options: PodOptions, names = podNames(run
   const { volume } = options
   const labels = { ...labelsOf(runId), [OWN_CLAIM_LABEL]: 'true' }
   const claims = (hasOwnClaims(options) ? names : []).map((pod) => ({
-    ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: claimOf(pod), labels } },
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: claimOf(pod), labels },
     spec: volume !== null && 'storageClass' in volume ? claimSpec(volume) : {},
   }))
   return { apiVersion: 'v1', kind: 'List', items: [...claims, ...names.map((name) => podNamed(name, runId, options))] }
@@ -82,10 +81,7 @@ function labelsOf(runId: string): Record<string, string> {
   return { 'app.kubernetes.io/name': 'paceline', [RUN_LABEL]: runLabel(runId) }
 }
 
-/**
- * Returns the manifest of one agent's pod, with the user's template and flags merged in. Unless the template changes that, the pod passes
- * the `restricted` level of Pod Security.
- */
+/** Returns the manifest of one agent's pod. Unless the template changes that, it passes the `restricted` level of Pod Security. */
 export function podNamed(name: string, runId: string, options: PodOptions): object {
   const { image, user, volume, template, isOnOneNode } = options
   const limits = peerOf(template).resources?.limits ?? {}
@@ -99,7 +95,7 @@ export function podNamed(name: string, runId: string, options: PodOptions): obje
   if (volume?.path !== '/tmp') mounts.push({ name: 'files-0', mountPath: '/tmp', source: { emptyDir: {} } })
   const ownClaim = hasOwnClaims(options) ? claimOf(name) : null
   if (volume !== null)
-    mounts.push({ name: 'storage', mountPath: volume.path, source: sourceOf(volume, ownClaim, labels) })
+    mounts.push({ name: 'storage', mountPath: volume.path, source: volumeSource(volume, ownClaim, labels) })
 
   const spec = {
     restartPolicy: 'Never',
@@ -126,7 +122,7 @@ export function podNamed(name: string, runId: string, options: PodOptions): obje
         name: CONTAINER,
         image: USUAL_IMAGE,
         // Kubernetes reads `$$` as an escaped `$`.
-        command: ['sh', '-c', WAIT.replaceAll('$', () => '$$')],
+        command: ['sh', '-c', FIRST_PROCESS.replaceAll('$', () => '$$')],
         env: [{ name: 'XDG_CACHE_HOME', value: CACHE }],
         resources: { requests },
         securityContext: {
@@ -143,11 +139,13 @@ export function podNamed(name: string, runId: string, options: PodOptions): obje
     securityContext: { runAsUser: user?.uid, runAsGroup: user?.gid },
     containers: [{ name: CONTAINER, image: image ?? undefined }],
   }
-  const pod = mergeManifests(mergeManifests({ apiVersion: 'v1', kind: 'Pod', spec }, template), { spec: ofFlags })
-  return mergeManifests(pod, { metadata: { name, labels } })
+  // The template overrides our defaults, the flags override the template, and the name and labels override all.
+  const withTemplate = mergeManifests({ apiVersion: 'v1', kind: 'Pod', spec }, template)
+  const withFlags = mergeManifests(withTemplate, { spec: ofFlags })
+  return mergeManifests(withFlags, { metadata: { name, labels } })
 }
 
-function sourceOf(volume: Volume, ownClaim: string | null, labels: Readonly<Record<string, string>>): object {
+function volumeSource(volume: Volume, ownClaim: string | null, labels: Readonly<Record<string, string>>): object {
   if ('claim' in volume) return { persistentVolumeClaim: { claimName: volume.claim } }
   if (ownClaim !== null) return { persistentVolumeClaim: { claimName: ownClaim } }
   return { ephemeral: { volumeClaimTemplate: { metadata: { labels }, spec: claimSpec(volume) } } }
@@ -155,70 +153,4 @@ function sourceOf(volume: Volume, ownClaim: string | null, labels: Readonly<Reco
 
 function claimSpec({ storageClass, size }: Extract<Volume, { size: string }>): object {
   return { accessModes: ['ReadWriteOnce'], storageClassName: storageClass, resources: { requests: { storage: size } } }
-}
-
-const why = z.object({ reason: z.string().optional(), message: z.string().optional() })
-const podSchema = z.object({
-  metadata: z.object({ name: z.string(), uid: z.string().optional(), deletionTimestamp: z.string().optional() }),
-  spec: z.object({ nodeName: z.string().optional() }),
-  status: why.extend({
-    phase: z.string(),
-    podIP: z.string().optional(),
-    conditions: z.array(why.extend({ type: z.string(), status: z.string() })).default([]),
-    containerStatuses: z
-      .array(
-        z.object({
-          name: z.string().optional(),
-          state: z.object({ waiting: why.optional(), terminated: why.optional() }),
-        }),
-      )
-      .default([]),
-  }),
-})
-
-export interface Pod {
-  readonly name: string
-  readonly uid: string | null
-  readonly node: string | null
-  readonly address: string | null
-  readonly state: 'running' | 'starting' | 'unschedulable' | 'failed'
-  /** Its container has ended for good, so nobody can read its files any more. */
-  readonly hasEnded: boolean
-  /** It is being deleted. On a node that doesn't answer, its peer may still run. */
-  readonly isTerminating?: boolean
-  /** It ran, but its node no longer says that it is ready. */
-  readonly isSilent?: boolean
-  /** Why it isn't running, in Kubernetes' words. */
-  readonly reason: string
-}
-
-/** Reasons of a waiting container that only the user can remove. */
-const HOPELESS = /ImagePull|NeverPull|InvalidImageName|ContainerConfigError|ContainerError/
-
-/** Reads the output of `kubectl get pods -o json`. */
-export function readPods(json: string): Pod[] {
-  const { items } = z.object({ items: z.array(podSchema) }).parse(JSON.parse(json))
-  const pods = items.map(({ metadata, spec, status }): Pod => {
-    // The template may add containers, and any of them makes the pod's phase Running.
-    const { waiting, terminated } =
-      status.containerStatuses.find(({ name = CONTAINER }) => name === CONTAINER)?.state ?? {}
-    const isRunning = status.phase === 'Running' && status.podIP !== undefined && waiting === undefined
-    const unscheduled = status.conditions.find((one) => one.type === 'PodScheduled' && one.status === 'False')
-    const { reason, message } = status.reason === 'Evicted' ? status : (waiting ?? terminated ?? unscheduled ?? status)
-    const hasEnded = ['Failed', 'Succeeded'].includes(status.phase) || terminated !== undefined
-    const hasFailed = hasEnded || HOPELESS.test(reason ?? '')
-    const waits = unscheduled === undefined ? 'starting' : 'unschedulable'
-    return {
-      name: metadata.name,
-      uid: metadata.uid ?? null,
-      hasEnded,
-      isTerminating: metadata.deletionTimestamp !== undefined,
-      isSilent: isRunning && status.conditions.some((one) => one.type === 'Ready' && one.status !== 'True'),
-      node: spec.nodeName ?? null,
-      address: status.podIP ?? null,
-      state: hasFailed ? 'failed' : isRunning ? 'running' : waits,
-      reason: [reason ?? status.phase, message].filter(Boolean).join(': '),
-    }
-  })
-  return pods.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
 }

@@ -12,16 +12,16 @@ import { orElse } from '../../../shared/io-errors.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { NODE_WORDS } from '../../arguments/parse-arguments.ts'
 
-/** The last word of such a process. */
+/** The flag that makes a process wait for its `Start`. It must be the last argument. */
 export const AWAIT_START = '--await-start'
 
-/** Unless the plan names its agents. */
+/** The name of the first agent, unless the plan names its agents. */
 const FIRST_NAME = 'agent-1'
-/** A killed process that is still there after this time waits for a dead mount. */
+/** How long to wait for a killed process. One that takes longer hangs on a dead mount. */
 export const KILLED_MS = 2000
 /** How much of the end of its standard error is kept. */
 const STDERR_CHARS_MAX = 4000
-/** After the exit, the last words get this long. */
+/** After the exit, the rest of standard error gets this long to arrive. */
 const STDERR_MS = 1000
 const NEWLINE = 0x0a
 
@@ -40,11 +40,14 @@ export interface Exit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
   /** The end of its standard error, or why it couldn't be started. */
-  readonly words: string
+  readonly errorText: string
 }
 
+/** A program and its arguments. */
+type CommandLine = readonly [string, ...string[]]
+
 interface Call {
-  readonly words: readonly [string, ...string[]]
+  readonly commandLine: CommandLine
   readonly env: NodeJS.ProcessEnv | undefined
 }
 
@@ -58,7 +61,7 @@ export class AgentProcess {
   readonly #call: Call
 
   private constructor(call: Call) {
-    const [program, ...args] = call.words
+    const [program, ...args] = call.commandLine
     const child = spawn(program, args, { env: call.env, stdio: ['pipe', 'ignore', 'pipe'] })
     this.#call = call
     this.child = child
@@ -67,11 +70,8 @@ export class AgentProcess {
     child.stdin?.on('error', () => {})
   }
 
-  /**
-   * Returns a process that waits for its start: that of `startAhead` if it is alive and was called in the same way, otherwise a new one.
-   * `program`: this program as a command line.
-   */
-  static get(name: string, program: Call['words']): AgentProcess {
+  /** Returns a process of `program` that waits for its start: that of `startAhead` if it is alive and has the same call, or else a new one. */
+  static get(name: string, program: CommandLine): AgentProcess {
     const call = callOf(name, program)
     const waiting = AgentProcess.#waiting
     AgentProcess.#waiting = null
@@ -106,23 +106,23 @@ export class AgentProcess {
 }
 
 function exitOf(child: AgentProcess['child']): Promise<Exit> {
-  let words = ''
+  let stderr = ''
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    words = (words + text).slice(-STDERR_CHARS_MAX)
+    stderr = (stderr + text).slice(-STDERR_CHARS_MAX)
   })
   const closed = new Promise((resolve) => child.once('close', resolve))
 
   return new Promise((resolve) => {
-    child.on('error', ({ message }) => resolve({ code: null, signal: null, words: message }))
+    child.on('error', ({ message }) => resolve({ code: null, signal: null, errorText: message }))
     child.once('exit', (code, signal) => {
-      void atMost(STDERR_MS, closed).then(() => resolve({ code, signal, words: words.trim() }))
+      void atMost(STDERR_MS, closed).then(() => resolve({ code, signal, errorText: stderr.trim() }))
     })
   })
 }
 
 /**
- * In the agent's process: blocks until its `Start` has come. Null if the command has ended first. A stream would also take the end of the
- * input, which the agent must see later.
+ * In the agent's process: blocks until its `Start` has come. Null if the command has ended first. It doesn't use `process.stdin`, which
+ * would also consume the end of the input: that is the agent's later signal to leave.
  */
 export function receiveStart(): Start | null {
   const chunks: Buffer[] = []
@@ -135,15 +135,16 @@ export function receiveStart(): Start | null {
   return JSON.parse(Buffer.concat(chunks).toString())
 }
 
-function callOf(name: string, program: Call['words']): Call {
+function callOf(name: string, program: CommandLine): Call {
   // Deno may forbid a copy of the environment.
   const env = orElse(() => ({ ...process.env }), undefined)
-  return { words: [...program, ...NODE_WORDS, '--name', name, AWAIT_START], env }
+  return { commandLine: [...program, ...NODE_WORDS, '--name', name, AWAIT_START], env }
 }
 
 /** This program as a command line, if it runs on Node. */
-export function programOnNode(): Call['words'] {
+export function programOnNode(): CommandLine {
   const executable = process.env.PACELINE_EXECUTABLE
+  // Only the one-file executable defines `pacelineHome`.
   if (executable !== undefined && 'pacelineHome' in globalThis) return [executable]
 
   // Under `ulimit -v`, a peer without these flags would start a second process that has them.

@@ -50,24 +50,23 @@ const LEAVE_MS = 10_000
 const QUIT_MS = 4000
 /** Pause before a peer that somebody else has killed is started again. */
 const RESTART_MS = 500
+/** The exit code of a node that has refused its flags or its input. */
+const EXIT_BAD_INPUT = 2
 
 export interface PeerFailure {
-  readonly words: string
+  readonly message: string
   readonly exitCode: number
 }
 
 interface Started {
-  /** Resolves to the signal that ended the process, or null. */
+  /** Resolves when the process has ended and its log is read: to the signal that ended it, or null. */
   readonly exited: Promise<NodeJS.Signals | null>
 }
 
 /** Starts the name of the peers' folder in the temp folder. */
 export const SCRATCH_PREFIX = 'paceline-run-'
 
-/**
- * Starts and stops the agent processes of a run on this machine, and keeps their logs in a temporary folder. It restarts a killed agent if
- * the plan lets that agent come back.
- */
+/** Starts and stops the agents' processes, and restarts a killed one if the plan lets it come back. */
 export class LocalPeers {
   /** Private folder for the peers' logs and result folders, which contain the plan. */
   readonly scratch: string
@@ -90,7 +89,8 @@ export class LocalPeers {
   async start(): Promise<void> {
     const { task } = this.#options
     const note = checkAddressSpace()
-    if (note !== null && task?.name === task?.all[0]) say(`note: ${note}`)
+    const isOnlyOrFirstTask = task === undefined || task.name === task.all[0]
+    if (note !== null && isOnlyOrFirstTask) say(`note: ${note}`)
 
     await makeScratch(this.scratch)
 
@@ -194,7 +194,7 @@ export class LocalPeers {
     const { signal } = this.#stopping
     try {
       for (let started = first; ; started = await this.#spawn(name)) {
-        const ms = await this.#backAfter(name, await started.exited)
+        const ms = await this.#restartDelayMs(name, await started.exited)
         if (ms === null) return
         await sleep(ms, undefined, { signal })
         const former = path.join(this.scratch, `${name}@${this.formerLogsOf(name).length + 1}.jsonl`)
@@ -206,12 +206,17 @@ export class LocalPeers {
     }
   }
 
-  /** How long a peer that has ended stays away, ms. Null if it has crashed or ended by itself, or if nothing waits for it. */
-  async #backAfter(name: string, signal: NodeJS.Signals | null): Promise<number | null> {
+  /**
+   * Returns after what time a peer that has ended is started again, or null if it isn't. After a planned `--kill`, that is `--back-after`.
+   * A peer that somebody else has killed only comes back if the plan has `rejoin`. None does after a crash, or under srun.
+   */
+  async #restartDelayMs(name: string, signal: NodeJS.Signals | null): Promise<number | null> {
     const { command, plan, task } = this.#options
     if (task !== undefined || (command.backAfter === null && !hasRejoin(plan))) return null
     const events = await eventsIn(this.logOf(name), ['node.warning', 'node.leaving'])
-    if (events.some((one) => one.event === 'node.warning' && one.code === 'KILLED')) return command.backAfter
+    const wasKilledByPlan = events.some((one) => one.event === 'node.warning' && one.code === 'KILLED')
+    if (wasKilledByPlan) return command.backAfter
+
     const wasTerminated = events.some((one) => one.event === 'node.leaving' && one.reason === 'SIGTERM')
     const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM' || wasTerminated
     return isKilled && hasRejoin(plan) ? RESTART_MS : null
@@ -243,16 +248,18 @@ export class LocalPeers {
     return { exited: Promise.all([noted, followed]).then(([signal]) => signal) }
   }
 
-  /** Keeps the last words of a process, reports it if it has failed, and returns the signal that has ended it. */
-  async #noteExit(name: string, { code, signal, words }: Exit): Promise<NodeJS.Signals | null> {
+  /** Saves the last errors of a process, reports it if it has failed, and returns the signal that has ended it. */
+  async #noteExit(name: string, { code, signal, errorText }: Exit): Promise<NodeJS.Signals | null> {
     // The disk may be full.
-    if (words !== '') await writeFile(path.join(this.scratch, `${name}.err`), `${words}\n`).catch(() => {})
+    if (errorText !== '') await writeFile(path.join(this.scratch, `${name}.err`), `${errorText}\n`).catch(() => {})
 
-    const isPlanned = this.#options.command.kill.length > 0 && signal === 'SIGKILL'
-    if (code === 2 || code === EXIT_TERMINATED || (code === null && !isPlanned)) {
+    const isPlannedKill = this.#options.command.kill.length > 0 && signal === 'SIGKILL'
+    const hasFailed = code === EXIT_BAD_INPUT || code === EXIT_TERMINATED || (code === null && !isPlannedKill)
+    if (hasFailed) {
       const end = code ?? signal
       const what = end === null ? `${name} could not be started` : `${name} ended with ${end}`
-      this.#firstFailure.resolve({ words: words === '' ? what : `${what}: ${words}`, exitCode: code === 2 ? 2 : 1 })
+      const message = errorText === '' ? what : `${what}: ${errorText}`
+      this.#firstFailure.resolve({ message, exitCode: code === EXIT_BAD_INPUT ? code : 1 })
     }
     return signal
   }

@@ -31,30 +31,27 @@ interface LocalRun
   readonly onRemoval?: (removal: Removal) => Promise<void>
 }
 
-/**
- * Returns the local peers of a run from the command line, which aren't started yet. It first checks the flags, applies `--env-file`, and
- * prints the run's first lines.
- */
+/** Checks the flags, applies `--env-file`, prints the run's first lines, and returns the local peers, which aren't started yet. */
 export async function localPeersFor(given: NewRun): Promise<PeerSet> {
   const { command } = given
   const names = namesFor(given)
   const plan = withAgents(given.plan, names)
   const run = { ...given, plan }
   checkCommandsHaveAgents(plan, names)
-  const onKills = checkFaults(command, plan, names)
+  const faultNote = checkFaults(command, plan, names)
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const peers = localPeerSet({ ...run, secret: await readSecret(command.secretFile) })
 
-  // On a terminal, the announcement of a line says enough about one agent.
-  const isPlain = names.length === 1 && plan.outline.madeBy === 'load' && canRedraw(process.stderr)
-  if (!command.json && !isPlain) say(describeStart(run, names))
+  // On a terminal, `paceline load` has already announced its test, and that is enough for one agent.
+  const isAnnounced = names.length === 1 && plan.outline.madeBy === 'load' && canRedraw(process.stderr)
+  if (!command.json && !isAnnounced) say(describeStart(run, names))
   tellNotices(run, command.agents ?? names.length, ownAbout().memoryBytes)
   tellDevices(plan, names)
   if (plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))) {
     await checkAllowedMounts(command.allow)
     tellWorkingFolder(plan, command.allow)
   }
-  if (onKills !== null) say(`note: ${onKills}`)
+  if (faultNote !== null) say(`note: ${faultNote}`)
   await tellImpliedClouds(plan, command.endpoint)
   return peers
 }
@@ -81,33 +78,31 @@ function describeStart({ command, plan }: Planned, peers: readonly string[]): st
   // Further peers take no part in a plan that names its agents.
   const names = plan.wanted.kind === 'names' ? plan.wanted.names : peers
   const start = `Starting ${plural(names.length, 'agent')} on this machine${reasonFor({ command, plan }, names.length)}`
-  // Agents share the work of an epoch, for example, or `steps` says how many of them work.
+  // More agents mean more load, unless they divide the work, as in an epoch, or `steps` says how many of them work.
   const measured = plan.outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
   const isMultiplied = measured.some(
     ({ isUneven, steps }) => !isUneven && !steps.some(({ setting }) => AGENT_STEPS.includes(setting)),
   )
   if (names.length < 2 || !isMultiplied || plan.outline.madeBy === 'diagnose') return `${start}.`
+
   // The plan's own agents may each have another load.
   if (plan.wanted.kind === 'names') return `${start}: ${someOf(names)}. Their loads add up.`
   const hasRoles = plan.outline.stages.some(({ iterations }) =>
     iterations.some(({ otherWork }) => otherWork !== undefined),
   )
-  if (hasRoles || plan.stages.some(({ agents }) => agents !== undefined)) return `${start}. Their loads add up.`
+  const hasStageOfSomeAgents = plan.stages.some(({ agents }) => agents !== undefined)
+  if (hasRoles || hasStageOfSomeAgents) return `${start}. Their loads add up.`
 
   return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.`
 }
 
-/**
- * Starts peers on this machine, runs the plan on them, and returns its outcome. Programs use it, and so does a task of srun: there, the
- * tasks on other nodes start the other agents.
- */
+/** Runs a plan on peers of this machine, for a program or for a task of srun. Under srun, the other tasks start the other agents. */
 export async function runOnLocalPeers(given: Omit<LocalRun, 'runId'>, caller: Caller): Promise<Outcome> {
   const { command, plan, task } = given
   const run = { ...given, runId: runIdOf(command, 'local'), plan: withAgents(plan, task?.all ?? namesFor(given)) }
   return await runOnPeers(localPeerSet(run), run, caller)
 }
 
-/** Returns the local peers in the form that `runOnPeers` takes from every launcher. */
 function localPeerSet(run: LocalRun): PeerSet {
   const { command, runId, plan, task, ownFolders, onEvent, onRemoval } = run
   const names = task === undefined ? namesFor(run) : [task.name]
@@ -120,8 +115,8 @@ function localPeerSet(run: LocalRun): PeerSet {
     async start(_stop, onFailure) {
       starting = peers.start()
       await starting
-      void peers.firstFailure.then(({ words, exitCode }) => {
-        onFailure(new PacelineError('PEER_NOT_STARTED', `Cannot start a local peer: ${words}`, { exitCode }))
+      void peers.firstFailure.then(({ message, exitCode }) => {
+        onFailure(new PacelineError('PEER_NOT_STARTED', `Cannot start a local peer: ${message}`, { exitCode }))
       })
       return {
         names: task?.all ?? names,
@@ -143,6 +138,7 @@ function localPeerSet(run: LocalRun): PeerSet {
       try {
         await leaveLocalPeers(peers, names, leaving)
       } finally {
+        // Own folders are those on the storage that only this run uses.
         const left = removeOwnFolders(ownFolders, aftermath, end?.status === 'interrupted')
         await Promise.all([left, onRemoval?.({ end, left, aftermath, quit })])
         // The other tasks of srun may have their own disks.

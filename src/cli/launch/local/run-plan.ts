@@ -96,6 +96,7 @@ export class RunError extends PacelineError {
   }
 }
 
+// These options have the same rules as the flags of `paceline run`.
 const { out, runId, label, allow, endpoint, insecure, proxy, vmIdentity } = run.schema.in.shape
 const { set, kill, slow, freeze, cut, backAfter } = run.schema.in.shape
 const argumentsSchema = z.object({
@@ -120,14 +121,15 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
   options.signal?.throwIfAborted()
   await checkWritable(command.out)
 
-  const thrown = new AbortController()
-  const signal = AbortSignal.any([thrown.signal, options.signal ?? thrown.signal])
+  // The caller's signal aborts the plan, and so does an error in one of the caller's listeners.
+  const listenerFailed = new AbortController()
+  const signal = AbortSignal.any([listenerFailed.signal, ...(options.signal ? [options.signal] : [])])
   signal.throwIfAborted()
-  const tell = async <T>(listener: ((news: T) => void) | undefined, news: T | null): Promise<void> => {
+  const notify = async <T>(listener: ((news: T) => void) | undefined, news: T | null): Promise<void> => {
     try {
       if (news !== null && !signal.aborted) await listener?.(news)
     } catch (error) {
-      thrown.abort(error)
+      listenerFailed.abort(error)
     }
   }
 
@@ -138,13 +140,13 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
     label: options.label,
     ...(command.runId === null && { isNewRun: true as const }),
   }
-  const onEvent = options.onEvent && ((event: RunEvent) => void tell(options.onEvent, event))
+  const onEvent = options.onEvent && ((event: RunEvent) => void notify(options.onEvent, event))
   const end = await runOnLocalPeers(
     { command, plan, secret: null, ownFolders: [], onEvent },
     {
       stop: { orderly: orderly.signal, atOnce: new AbortController().signal },
       noted: { note: { origin } },
-      onView: (view) => void tell(options.onProgress, progressOf(view)),
+      onView: (view) => void notify(options.onProgress, progressOf(view)),
     },
   )
   signal.throwIfAborted()

@@ -29,6 +29,7 @@ import { nameRuns } from './name-runs.ts'
 import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
 import { type HowStarted, startedText } from './started.ts'
 
+/** What the command has before it has found the run. */
 interface Attaching {
   readonly command: Options<'run'>
   readonly runId: string
@@ -42,14 +43,14 @@ interface Attaching {
 interface Attached extends Attaching {
   readonly launcher: Launcher
   readonly found: FoundRun
-  /** Null for a run of an earlier release. */
+  /** The flags and own folders of the run's start, as its hosts have stored them. Null for a run of an earlier release. */
   readonly started: HowStarted | null
   readonly run: HostedRun
 }
 
 type StateWithKey = RunState & { readonly secret: string }
 
-/** Runs `paceline run --attach`: finds a run on its hosts, follows it to its end, and fetches its results. Returns the exit code. */
+/** Follows the run to its end, fetches its results, and returns the exit code. */
 export async function attachToRun(command: Options<'run'>, runId: string): Promise<number> {
   const state = await loadRun(runId)
   const launcher = await launcherOfRun(command, runId, state?.site ?? null)
@@ -59,16 +60,14 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
   return await attachWith(launcher, { command, runId, state, stop, live, servers })
 }
 
-/**
- * Finds a run on the hosts of this launcher, follows it to its end, and fetches its results. Returns the exit code, and throws if no host
- * has the run.
- */
+/** Does the same with a given launcher. Throws if no host has the run. */
 export async function attachWith(launcher: Launcher, attaching: Attaching): Promise<number> {
   const { command, runId, state } = attaching
   await checkOut(command.out)
 
-  const isListed = command.hosts !== null || command.hostsFile !== null
-  const saved = !isListed && state?.site.kind === launcher.site.kind ? state : null
+  // Hosts on the command line override those that this machine has saved.
+  const hasHostFlags = command.hosts !== null || command.hostsFile !== null
+  const saved = !hasHostFlags && state?.site.kind === launcher.site.kind ? state : null
   await using found = await unlessAborted(attaching.stop.orderly, findRun(launcher, runId, saved))
   const { targets, peers, silent } = found
   const answering = peers.filter(({ hasFiles }) => hasFiles)
@@ -96,17 +95,17 @@ async function followToEnd(attached: Attached): Promise<number> {
   const concluded = await run.conclude(heard, stop.orderly)
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, attached) : concluded
 
-  // A user who stops watching leaves the run alone.
+  // Without whole results, as after Ctrl-C, the peers and their files stay on the hosts.
   if (!end.results?.isWhole) {
     const outcome = await settle(end, {})
-    tell(outcome, attached)
+    printEnd(outcome, attached)
     return outcome.exit
   }
 
   const outcome = await endRun(end, {
     started: 'yes',
     leave: (leaving) => forgetGone(runId, found).then(() => run.leave(leaving)),
-    tell: (told) => tell(told, attached),
+    tell: (settled) => printEnd(settled, attached),
   })
   await live?.linger(outcome, stop.orderly)
   return outcome.exit
@@ -120,7 +119,10 @@ function leftAlone(end: Heard, { launcher, runId, command, state, found }: Attac
   return withAddition({ ...end, is: 'goes_on', status: 'interrupted', isDetached: true }, stays)
 }
 
-/** Shows the plan while it runs. Only the machine that has started it has the key for that; others wait for the files. */
+/**
+ * Shows the plan while it runs, and returns its end. That needs the key, which only the machine that has started the run has. Without the
+ * key, or if the plan is ending or over, it returns `UNHEARD`, and the end must come from the files on the hosts.
+ */
 async function listen(attached: Attached): Promise<Heard> {
   const { state, run } = attached
   const working = run.peers.filter((peer) => peer.state === 'working').map(({ at }) => at)
@@ -129,13 +131,13 @@ async function listen(attached: Attached): Promise<Heard> {
   run.watch()
 
   const isEnding = run.peers.some((peer) => peer.state === 'decided')
-  const heard =
-    saved?.secret == null || isEnding ? null : await followLive(attached, { ...saved, secret: saved.secret })
+  const withKey = saved?.secret == null ? null : { ...saved, secret: saved.secret }
+  const heard = withKey === null || isEnding ? null : await followLive(attached, withKey)
   if (heard !== null) return heard
 
   const names = nameHosts(working.map(({ name }) => name))
   say(`${names} still ${working.length === 1 ? 'works' : 'work'} on the plan; waiting for its end`)
-  if (attached.live && saved?.secret == null)
+  if (attached.live && withKey === null)
     say('note: until then, --http serves nothing. Only the machine that has started the run has the key to watch it')
   return UNHEARD
 }
@@ -153,7 +155,7 @@ async function followLive(attached: Attached, state: StateWithKey): Promise<Hear
   if (running === null) return null
   const { plan, submission } = running
   run.tellEnds(mesh)
-  if (hasRejoin(plan)) await keepPeers(attached, state, plan, mesh)
+  if (hasRejoin(plan)) await restartLostPeers(attached, state, plan, mesh)
 
   return await followSession({
     ...session,
@@ -179,7 +181,7 @@ function nullIf(code: string): (error: unknown) => null {
 }
 
 /** Starts lost peers again, with the flags and variables of the start. */
-async function keepPeers(
+async function restartLostPeers(
   { runId, found, started, run }: Attached,
   state: StateWithKey,
   plan: Plan,
@@ -205,7 +207,7 @@ async function keepPeers(
 }
 
 /** Prints the last screen. A cleanup command on it gets the flags of the run's start. */
-function tell(end: Heard, { launcher, command, runId, state, found, started }: Attached): void {
+function printEnd(end: Heard, { launcher, command, runId, state, found, started }: Attached): void {
   const ofNow = { ...command, hostsFile: null, ...launcher.flagsFor(found.targets), port: state?.port ?? command.port }
   const flags = { ...(started?.command ?? ofNow), json: command.json }
 
@@ -229,7 +231,7 @@ async function notFound(launcher: Launcher, { runId, command }: Attaching, found
   const error = nothingFound(runId, found, again)
   if (runId !== 'list' || error.code !== 'RUN_UNKNOWN') return withLines(error, runs)
 
-  // The manual gives this ID to those who look for theirs.
+  // The manual tells users who have forgotten their run's ID to type `--attach list`.
   const where = nameHosts(found.targets) || 'any host'
   const text = runs.length === 0 ? `There are no runs on ${where}` : 'Choose one of these runs'
   return withLines(new PacelineError(error.code, text, { exitCode: error.exitCode }), runs)

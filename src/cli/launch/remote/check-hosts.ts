@@ -30,15 +30,17 @@ export interface ReadyHost extends PlannedHost {
   readonly mounts: readonly string[]
 }
 
+/** What a run needs of each host. A place is a path on the host that the plan uses. */
 export interface Needs {
   readonly port: number
-  /** How many the run has. */
+  /** The number of agents in the run. */
   readonly agents: number
   readonly usesFio: boolean
   /** Local places that must exist on the host of an agent. */
   readonly folders: (agent: string) => readonly string[]
-  /** All local places of an agent, and those to which it will write. */
+  /** All local places of an agent. */
   readonly storageOf: (agent: string) => readonly string[]
+  /** Those to which it will write. */
   readonly writtenBy: (agent: string) => readonly string[]
   /** Local places whose mounts must be there again before an agent returns. */
   readonly mountsOf: (agent: string) => readonly string[]
@@ -59,7 +61,8 @@ export async function checkHosts(
 ): Promise<ReadyHost[]> {
   const connected: Host[] = []
   const listings = new Map<PlannedHost, Listing>()
-  let noProgram: PacelineError | undefined
+  let noProgramError: PacelineError | undefined
+  // Never rejects, so that one table can show the problems of all hosts.
   const check = async (planned: PlannedHost): Promise<ReadyHost | Problem[]> => {
     try {
       const host = await launcher.connect(planned.target)
@@ -67,14 +70,14 @@ export async function checkHosts(
       const checked = await checkHost(planned, host, needs, (listing) => listings.set(planned, listing))
       return Array.isArray(checked) ? checked.map((text) => [planned.target, text]) : checked
     } catch (error) {
-      if (isNoProgram(error)) noProgram = error
+      if (isNoProgram(error)) noProgramError = error
       return [[planned.target, problemIn(error)]]
     }
   }
   const checked = await progress.all('Checking hosts', hosts.map(check))
 
   const ready = checked.filter((one) => 'host' in one)
-  const unfit = checked.flatMap((one) => ('host' in one ? [] : one))
+  const hostProblems = checked.flatMap((one) => ('host' in one ? [] : one))
   const listing = joinListings(hosts.flatMap((planned) => listings.get(planned) ?? []))
   const otherRuns = nameRunning(listing, launcher)
   const closeAllBut = (kept: readonly ReadyHost[]) => {
@@ -84,16 +87,17 @@ export async function checkHosts(
 
   try {
     // A missing program is this machine's problem, so it doesn't belong in the table of hosts.
-    if (noProgram !== undefined) throw withLines(noProgram, otherRuns)
+    if (noProgramError !== undefined) throw withLines(noProgramError, otherRuns)
     if (cleanupRun !== null) checkHasEnded(cleanupRun, listing, launcher)
 
-    const { grant, problems } = await tryRights(ready, needs.writtenBy)
+    const { grant, problems: rightsProblems } = await tryRights(ready, needs.writtenBy)
     const mayLeaveOut = cleanupRun !== null && ready.length > 0
-    if (problems.length > 0 || (unfit.length > 0 && !mayLeaveOut)) {
-      throw withLines(hostsNotReady([...unfit, ...problems], hosts.length), otherRuns)
+    if (rightsProblems.length > 0 || (hostProblems.length > 0 && !mayLeaveOut)) {
+      throw withLines(hostsNotReady([...hostProblems, ...rightsProblems], hosts.length), otherRuns)
     }
 
-    if (unfit.length > 0) say(`warning: the cleanup goes on without these hosts\n${tableOf(unfit).join('\n')}`)
+    if (hostProblems.length > 0)
+      say(`warning: the cleanup goes on without these hosts\n${tableOf(hostProblems).join('\n')}`)
     await closeAllBut(ready)
     if (otherRuns.length > 0)
       say(['warning: these hosts have another run, whose load may change your figures', ...otherRuns].join('\n'))
@@ -128,11 +132,7 @@ export function hostsNotReady(rows: readonly Problem[], hostCount: number): Pace
   return new PacelineError('HOSTS_NOT_READY', text)
 }
 
-/**
- * Checks one host's port, limits, folders and platform, and chooses its folder for the program. Returns the ready host, or its problems if
- * it has any. With `onListed`, a host that seems to have another run is asked for it. Throws a PacelineError `NO_PROGRAM` if this machine
- * has no executable for the host.
- */
+/** Returns the ready host, or its problems. With `onListed`, a host that seems to have another run is asked for it. Throws `NO_PROGRAM`. */
 export async function checkHost(
   planned: PlannedHost,
   host: Host,

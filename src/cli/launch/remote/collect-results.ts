@@ -1,4 +1,7 @@
-/** Makes one result folder from the files of peers that have ended. */
+/**
+ * Makes one result folder from the files of peers that have ended. It begins with the folder of the best peer, the one with the most
+ * agreed decisions. It adds each peer's own reports, and then those of agents whose hosts are gone, from the peers that have copies.
+ */
 
 import { mkdtempDisposable, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -20,16 +23,28 @@ import { fetchFiles, type PeerFolder, planIdOn, type Recorded, recordedBy } from
 
 const FETCHES_AT_ONCE = 32
 
+/** A peer that has a result folder. Of its decisions, `agreed` were made by the group, and `alone` without the others. */
+interface Written extends Recorded {
+  readonly at: PeerFolder
+}
+
+interface BestPeer extends Written {
+  /** A folder of the same plan that an earlier command has left on this machine. */
+  readonly earlier: string | null
+  /** That folder, if it has more decisions than the peer. The reports are then added to it, and not to a copy of the peer's folder. */
+  readonly betterBase: string | null
+}
+
 /**
  * Fetches the result files of peers that have ended into one folder below `out`, and returns the end of the run that this folder shows.
  * Throws if no peer has files, or none has started a plan.
- * `begun`: the partial folder that this command wrote while it followed the run. The fetched results replace it if they are whole and have
+ * `partial`: the folder that this command wrote while it followed the run. The fetched results replace it if they are whole and have
  * an end on which the agents agreed, unless `removePartial` keeps it.
  */
 export async function collectResults(
   peers: readonly HostedPeer[],
   { runId, out }: Pick<RunOnHosts, 'runId' | 'out'>,
-  begun: Outcome['results'],
+  partial: Outcome['results'],
 ): Promise<Outcome> {
   // Of two peers with the same decisions, one may have been killed before it had completed its files.
   const rank = ({ state }: HostedPeer): number => (state === 'decided' ? 0 : 1)
@@ -44,41 +59,39 @@ export async function collectResults(
     throw new PacelineError('NO_PLAN', what, { exitCode: 4 })
   }
 
-  const most = await withEarlier(first, out)
-  const dir = most.betterBase ?? (await newFolder(path.resolve(out, most.folder)))
+  const best = await withEarlier(first, out)
+  const dir = best.betterBase ?? (await newFolder(path.resolve(out, best.folder)))
   try {
-    await fetchInto(dir, most, written)
+    await fetchInto(dir, best, written)
   } catch (error) {
-    if (most.betterBase === null) await rm(dir, { recursive: true, force: true })
+    if (best.betterBase === null) await rm(dir, { recursive: true, force: true })
     throw error
   }
 
   await takeOverServerRows(dir)
-  const end = { ...(await endOfFolder(dir)), planId: await planIdOn(most.at) }
-  if (begun === null && most.earlier !== null && most.earlier !== dir && !isDecided(end)) {
+  const end = { ...(await endOfFolder(dir)), planId: await planIdOn(best.at) }
+  const hasOtherFolder = best.earlier !== null && best.earlier !== dir
+  if (partial === null && hasOtherFolder && !isDecided(end)) {
     const names = nameHosts(written.map(({ at }) => at.name))
-    say(`note: these results only have what ${names} knew. What an earlier command had heard stays in ${most.earlier}`)
+    say(`note: these results only have what ${names} knew. What an earlier command had heard stays in ${best.earlier}`)
   }
-  return begun === null || path.resolve(begun.dir) === dir ? end : await replaceBegun(begun.dir, dir, end)
+  return partial === null || path.resolve(partial.dir) === dir ? end : await replacePartial(partial.dir, dir, end)
 }
 
 /** Gives the fetched folder `dir` the place of the command's own partial one, if that has nothing that would be lost. */
-async function replaceBegun(begun: string, dir: string, end: Outcome): Promise<Outcome> {
+async function replacePartial(partial: string, dir: string, end: Outcome): Promise<Outcome> {
   if (!isDecided(end) || !end.results?.isWhole) {
-    // After a power cut, it may be the only witness of the last writes.
-    say(`note: what this command had heard itself stays in ${begun}`)
+    // After a power cut, it may be the only record of the last writes.
+    say(`note: what this command had heard itself stays in ${partial}`)
     return end
   }
 
-  if (!(await removePartial(begun))) return end
-  await rename(dir, begun)
-  return { ...end, results: { dir: begun, isWhole: true } }
+  if (!(await removePartial(partial))) return end
+  await rename(dir, partial)
+  return { ...end, results: { dir: partial, isWhole: true } }
 }
 
-/**
- * Returns the error for a run that no answering host has: RUN_UNKNOWN, or NO_PEER if some hosts were silent. `again`: the command that has
- * looked for the run.
- */
+/** Returns RUN_UNKNOWN for a run that no host has, or NO_PEER if some hosts were silent. `again`: the command that has looked for it. */
 export function nothingFound(
   runId: string,
   { targets, silent }: Pick<FoundRun, 'targets' | 'silent'>,
@@ -95,33 +108,33 @@ function nothingLeft(runId: string, targets: readonly string[]): PacelineError {
   return new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
 }
 
-/** Fetches the folder of the peer that knows `most`, and the reports that only the others have. */
-async function fetchInto(dir: string, most: Most, written: readonly Written[]): Promise<void> {
-  if (most.betterBase === null)
-    await fetchFiles(most.at, ['results/*/*', 'results/*/agents/*/[0-9]*'], placeIn(dir, most.at))
+/** Fetches the folder of the best peer, and the reports that only the others have. */
+async function fetchInto(dir: string, best: BestPeer, written: readonly Written[]): Promise<void> {
+  if (best.betterBase === null)
+    await fetchFiles(best.at, ['results/*/*', 'results/*/agents/*/[0-9]*'], placeIn(dir, best.at))
 
   const fetchOwn = async ({ at, alone }: Written): Promise<void> => {
     const reports = `results/*/${agentFolder(at.name)}/[0-9]*`
     // What a peer did without the others doesn't fit their results, so it gets names that no report reads.
-    const apart = (file: string) => path.join(dir, agentFolder(at.name), `alone_${path.posix.basename(file)}`)
+    const placeOfAlone = (file: string) => path.join(dir, agentFolder(at.name), `alone_${path.posix.basename(file)}`)
+    const isInBase = at === best.at && best.betterBase === null
     if (alone === 0) await fetchFiles(at, [reports], placeIn(dir, at))
-    else if (at !== most.at || most.betterBase !== null)
-      await fetchFiles(at, [reports, 'results/*/decisions.jsonl'], apart)
+    else if (!isInBase) await fetchFiles(at, [reports, 'results/*/decisions.jsonl'], placeOfAlone)
   }
   await fetchEach(written, fetchOwn)
-  await fetchFromWitnesses(dir, most, written)
+  await fetchFromWitnesses(dir, best, written)
 }
 
-/** Fetches the last work of the agents whose hosts are gone. In a large plan only a few peers have it, and `most` may be none of them. */
-async function fetchFromWitnesses(dir: string, most: Most, written: readonly Written[]): Promise<void> {
+/** Fetches the last work of the agents whose hosts are gone. In a large plan only a few peers have it, and `best` may be none of them. */
+async function fetchFromWitnesses(dir: string, best: BestPeer, written: readonly Written[]): Promise<void> {
   const [start] = await readDecisions(dir).catch(() => [])
   const roster = start?.members ?? []
   const present = new Map(written.map((one) => [one.at.name, one]))
   const gone = roster.filter((name) => !present.has(name))
 
   await fetchEach(gone, async (agent) => {
-    const isFetched = most.betterBase === null && witnessesOf(agent, roster, () => true).includes(most.at.name)
-    if (isFetched) return
+    const isInBase = best.betterBase === null && witnessesOf(agent, roster, () => true).includes(best.at.name)
+    if (isInBase) return
 
     const witnesses = witnessesOf(agent, roster, (name) => present.get(name)?.alone === 0)
     for (const { at } of witnesses.flatMap((name) => present.get(name) ?? [])) {
@@ -137,19 +150,7 @@ async function fetchEach<T>(items: readonly T[], fetch: (item: T) => Promise<voi
   for (const fetched of fetches) if (fetched.status === 'rejected') throw fetched.reason
 }
 
-interface Written extends Recorded {
-  readonly at: PeerFolder
-}
-
-/** The peer that knows most. Its result folder is the base of the fetched one. */
-interface Most extends Written {
-  /** A folder of the same plan that an earlier command has left on this machine. */
-  readonly earlier: string | null
-  /** That folder, if it has more decisions than the peer. It is then the base instead. */
-  readonly betterBase: string | null
-}
-
-/** What each peer has recorded. The one that knows most comes first. Each decision names all agents, so the hosts only send their number. */
+/** What each peer has recorded. The best one comes first. Each decision names all agents, so the hosts only send their number. */
 async function writtenBy(peers: readonly PeerFolder[]): Promise<Written[]> {
   const written = await Promise.all(
     peers.map(async (at): Promise<Written[]> => {
@@ -161,7 +162,7 @@ async function writtenBy(peers: readonly PeerFolder[]): Promise<Written[]> {
 }
 
 /** Looks in `out` for an earlier folder of this peer's plan. */
-async function withEarlier(written: Written, out: string): Promise<Most> {
+async function withEarlier(written: Written, out: string): Promise<BestPeer> {
   await using draft = await mkdtempDisposable(path.join(out, '.paceline-'))
   await fetchFiles(written.at, ['results/*/decisions.jsonl'], (name) =>
     path.join(draft.path, ...name.split('/').slice(1)),

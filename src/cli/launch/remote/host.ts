@@ -8,9 +8,9 @@ import type { PacelineError } from '../../../shared/errors.ts'
 
 /** Every script prints this first, because a login shell may print before it. The escapes keep it out of command lines. */
 const OUTPUT_BEGINS = '\u0002paceline\u0003'
-const BEGIN = "printf '\\002paceline\\003'\n"
+const PRINT_OUTPUT_BEGINS = "printf '\\002paceline\\003'\n"
 
-/** kubectl also exits with 0 if its connection breaks. */
+/** The message for a script that exits with 0 before its answer. kubectl does that if its connection breaks. */
 export const BROKEN_OFF = 'the connection ended before the answer'
 
 const STDERR_CHARS_MAX = 1000
@@ -42,7 +42,6 @@ export interface ScriptEnd {
 /** A line of the table of problems: what is wrong with a host, then a semicolon and the cure. */
 export type Problem = readonly [target: string, problem: string]
 
-/** Runs shell scripts on another host, and opens tunnels to its ports. SSH, Slurm and Kubernetes each have a subclass. */
 export abstract class Host {
   /** The name that people know: a host name, an SSH alias, a Slurm node or a pod. */
   readonly target: string
@@ -50,7 +49,7 @@ export abstract class Host {
   readonly addresses: readonly string[]
   /** Set once the host can't be reached any more because a login was refused. No further login is tried. */
   refusal: PacelineError | null = null
-  /** A script that only waits for work. It is ended when any other one starts, because sshd may allow few sessions. */
+  /** The helper (helper/connection.ts), while it waits for a request. It is ended when another script starts, because sshd may allow few sessions. */
   idle: { end(): Promise<void> } | null = null
   /** A check before the start hangs if it takes longer. A scheduler may need minutes to start a script. */
   readonly checkMs: number = 300_000
@@ -83,8 +82,8 @@ export abstract class Host {
 
   /** The program and arguments that run a script, as the host gets them. */
   protected words(script: string, args: readonly string[]): string[] {
-    // Some login shells end a quoted word at a line break, so the script is sent as one line.
-    const line = escapedLine(`${BEGIN}${script.trim()}`)
+    // Some login shells end a quoted word at a line break, so the script is sent as one escaped line, in `$0`.
+    const line = escapedLine(`${PRINT_OUTPUT_BEGINS}${script.trim()}`)
     return ['sh', '-c', 'eval "$(printf %b "$0")"', line, ...args]
   }
 
@@ -132,7 +131,9 @@ export function escapedLine(text: string): string {
 
 /** Returns the libp2p address of a TCP port, such as `/ip4/10.0.0.1/tcp/4001`. `address`: an IP address or a host name. */
 export function multiaddrOf(address: string, port: number): string {
-  return `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${port}`
+  const ipVersion = isIP(address)
+  const protocol = ipVersion === 0 ? 'dns' : `ip${ipVersion}`
+  return `/${protocol}/${address}/tcp/${port}`
 }
 
 /** Writes `input` to a process, waits for its end, and returns its exit code and output. Rejects if it can't be started. */
@@ -181,16 +182,16 @@ export function whyFailed({ code, stderr }: ScriptEnd): string {
 
 /** The output of a script, without what the login shell printed before it. Empty if the script didn't start. */
 export async function* printedBy({ stdout }: Script): AsyncGenerator<Buffer> {
-  let before: Buffer | null = Buffer.alloc(0)
+  let skipped = Buffer.alloc(0)
+  let hasBegun = false
   for await (const chunk of stdout ?? []) {
-    if (before === null) {
+    if (hasBegun) {
       yield chunk
       continue
     }
-    before = Buffer.concat([before, chunk])
-    const at = before.indexOf(OUTPUT_BEGINS)
-    if (at === -1) continue
-    yield before.subarray(at + OUTPUT_BEGINS.length)
-    before = null
+    skipped = Buffer.concat([skipped, chunk])
+    const at = skipped.indexOf(OUTPUT_BEGINS)
+    hasBegun = at !== -1
+    if (hasBegun) yield skipped.subarray(at + OUTPUT_BEGINS.length)
   }
 }

@@ -1,6 +1,10 @@
 /**
  * A run whose peers are on hosts, from the acceptance of its plan until their files have arrived. The peers need no command, so this
- * is the same for the command that has started them and for `--attach`.
+ * is the same for the command that has started them and for `--attach`. A command calls, in this order:
+ *
+ * 1. `watch`, `tellEnds` and `keepPeers`, once the plan runs. While the session hears no agent, the lookout asks the hosts.
+ * 2. `conclude`, with the end that the session has heard. If the hosts may know more, it waits for them, and makes the end from their files.
+ * 3. `leave`, unless the plan goes on.
  */
 
 import { EndedPeers } from '../../../agent/control/ended-peers.ts'
@@ -29,7 +33,7 @@ import { forgetPeers, noteEnd } from './run-state.ts'
 
 /** The results don't wait longer for a scheduler. */
 const WHY_ENDED_MS = 10_000
-/** Nor for a host that may know of a better end than the one that was heard. */
+/** How long the results wait for a host that may know of a later end than the one that was heard. */
 const LAST_LOOK_MS = 3000
 /** After a longer silence, the hosts have seen work that the command's own folder lacks. */
 const MISSED_AFTER_MS = 15_000
@@ -50,20 +54,18 @@ export interface HostedRunOptions extends Omit<RunOnHosts, 'gone'> {
   readonly targets: readonly string[]
 }
 
-/**
- * Looks after a run whose peers are on hosts: it watches the peers, restarts lost ones, completes the end from their files, and then stops
- * them and fetches their logs.
- */
 export class HostedRun {
   readonly #options: HostedRunOptions
   readonly #peers: HostedPeer[]
   readonly #inTurn = fewAtOnce(LOOKS_AT_ONCE)
   #lookout: Lookout
-  /** Null until `keepPeers`, and until `tellEnds`. */
+  /** Null until `keepPeers`. */
   #restarts: Restarts | null = null
-  #ended: EndedPeers | null = null
+  /** Null until `tellEnds`. */
+  #endedPeers: EndedPeers | null = null
   /** When an agent was last heard, by the wall clock, which also counts sleep. */
   #heardAt = Date.now()
+  /** Ends the session's wait for silent agents. Its reason is `ended` if the hosts have nothing to add, and otherwise `unreachable`. */
   readonly #gaveUp = new AbortController()
   /** Fires when the user asks to stop the plan, and shouldn't wait long for hosts that can't be told. */
   #stop: AbortSignal | undefined
@@ -96,7 +98,7 @@ export class HostedRun {
       peers: { are: 'on_hosts', heard, gaveUp: this.#gaveUp.signal },
       onView: (view) => {
         this.#restarts?.see(view)
-        this.#ended?.see(view)
+        this.#endedPeers?.see(view)
       },
     }
   }
@@ -112,7 +114,7 @@ export class HostedRun {
 
   /** From now on, the agents are told which of their processes have ended. `started`: those that this command has started. */
   tellEnds(mesh: Mesh, started: readonly RemotePeer[] = []): void {
-    this.#ended = new EndedPeers(mesh)
+    this.#endedPeers = new EndedPeers(mesh)
     for (const process of started) void this.#tellExit(process)
   }
 
@@ -123,12 +125,12 @@ export class HostedRun {
     // The connection of a process that was replaced may end late.
     const peer = this.#peers.find(({ at }) => at === process.at)
     if (peer === undefined || (isCutOff && !(await this.#inTurn(() => this.#isFoundEnded(peer))))) return
-    await this.#ended?.exited(process.at.name, closedAt)
+    await this.#endedPeers?.exited(process.at.name, closedAt)
   }
 
-  /** SSH reports a process that a signal has killed like a broken connection, so only its host can tell. `Restarts` asks it anyway. */
+  /** Asks the host, because SSH reports a killed process like a broken connection. With `Restarts`, that class asks it instead. */
   async #isFoundEnded(peer: HostedPeer): Promise<boolean> {
-    if (this.#restarts !== null || this.#ended?.isRunning !== true || peer.isRefused()) return false
+    if (this.#restarts !== null || this.#endedPeers?.isRunning !== true || peer.isRefused()) return false
     return (await stateOf(peer.at)) === 'ended'
   }
 
@@ -145,7 +147,7 @@ export class HostedRun {
     if (known === undefined) this.#peers.push(new HostedPeer(process.at, this.#options.launcher, process))
     else known.replaceWith(process)
 
-    void this.#ended?.replaced(process.at.name, isOnSameHost)
+    void this.#endedPeers?.replaced(process.at.name, isOnSameHost)
     void this.#tellExit(process)
   }
 
@@ -155,9 +157,10 @@ export class HostedRun {
     try {
       const isWorthAsking = await this.#mayHostsKnowMore(heard)
       const known = isWorthAsking ? await untilAborted(quit, this.#endOnHosts(heard)) : heard
-      const end = known === 'late' ? { ...quitIfStopped(quit.reason), plan: heard.plan, results: heard.results } : known
+      const hasUserQuit = known === 'late'
+      const end = hasUserQuit ? { ...quitIfStopped(quit.reason), plan: heard.plan, results: heard.results } : known
       const exit = this.#stop?.aborted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
-      return await this.#withCause(await withLossInPartial({ ...end, exit }))
+      return await this.#withWhyHostsEnded(await withLossInPartial({ ...end, exit }))
     } finally {
       this.#lookout.close()
     }
@@ -169,11 +172,14 @@ export class HostedRun {
     return Date.now() - this.#heardAt < MISSED_AFTER_MS && !this.#peers.some(({ state }) => state === 'decided')
   }
 
-  /** Tells whether the hosts may have a later end than the one that was heard. It says so if that means a wait. */
+  /**
+   * Tells whether the hosts may have a later end than the one that was heard: if the command has lost touch with the plan, or has only
+   * heard a minority while a majority may go on. In that last case, it tells the user that it waits.
+   */
   async #mayHostsKnowMore(heard: Heard): Promise<boolean> {
     if (heard.is === 'goes_on') return heard.isDetached !== true
     const wasCutOff = heard.status === 'quorum_lost' || heard.unilateral
-    // The others may never have heard of the lost data.
+    // Lost data must stay the result, and the other agents may never have heard of it.
     if (!wasCutOff || heard.exit === EXIT_DATA_LOST) return false
 
     // The majority may have finished the plan and ended, while the command only reached an agent that was cut off from it.
@@ -181,8 +187,8 @@ export class HostedRun {
     if (this.#peers.some(({ state }) => state === 'decided')) return true
     if (heard.isLostForAll) return false
 
-    // A host without power is as silent as one that is cut off. `best_effort` waits for neither.
-    const silent = heard.status === 'quorum_lost' ? this.#silent() : []
+    // A silent host may only be cut off, and still work. But an agent that went on alone (`best_effort`) hasn't waited for silent hosts.
+    const silent = heard.status === 'quorum_lost' ? this.#silentHosts() : []
     const working = this.#peers.filter(({ state }) => state === 'working').map(({ target }) => target)
     const others = [...working, ...silent].sort()
     if (others.length < GROUP_MIN) return false
@@ -207,19 +213,20 @@ export class HostedRun {
       try {
         const end = { ...heard, ...(await collectResults(this.#peers, this.#options, heard.results)) }
         // Unless the group has decided the end, the peers on silent hosts may be continuing without the others.
-        return isDecided(end) || this.#silent().length === 0 ? end : this.#goingOn(end, outcome)
+        return isDecided(end) || this.#silentHosts().length === 0 ? end : this.#goingOn(end, outcome)
       } catch (error) {
         const isBreak = error instanceof PacelineError && error.code === 'NOT_FETCHED'
         if (!isBreak || !this.isWatched || fetches === FETCHES_MAX) throw error
       }
 
+      // A connection broke during the fetch, so wait again until the hosts answer.
       this.#lookout = new Lookout(this.#peers)
       this.#lookout.start(this.#stop)
     }
   }
 
   /** Hosts that may have a peer or its files, and haven't answered. */
-  #silent(): string[] {
+  #silentHosts(): string[] {
     const unreached = this.#options.silent.filter((target) => !this.#peers.some((peer) => peer.target === target))
     const unknown = this.#peers.filter(({ state }) => state === 'unknown').map(({ target }) => target)
     return [...new Set([...unreached, ...unknown])]
@@ -230,14 +237,14 @@ export class HostedRun {
     const { runId, launcher, targets, out } = this.#options
     const attach = `"${attachCommand(runId, launcher.flagsFor(targets), out)}" fetches its results`
     const frozen = this.#peers.filter((peer) => peer.isFrozen()).map(({ target }) => `the frozen agent on ${target}`)
-    const silence = `no answer from ${nameHosts([...this.#silent(), ...frozen]) || 'the hosts'}`
+    const silence = `no answer from ${nameHosts([...this.#silentHosts(), ...frozen]) || 'the hosts'}`
     const exit = end.exit === EXIT_DATA_LOST ? end.exit : EXIT_OUT_OF_REACH
     const results = end.results && { ...end.results, isWhole: false }
-    const open = { ...end, is: 'goes_on', ending: null, exit, results } as const
+    const goesOn = { ...end, is: 'goes_on', ending: null, exit, results } as const
 
     if (outcome === 'not stopped') {
       const advice = `Once you can reach them, "${abortCommand(runId)}" stops it, and ${attach}`
-      return { ...open, status: 'interrupted', reason: `${silence}, so the agents go on with the plan. ${advice}` }
+      return { ...goesOn, status: 'interrupted', reason: `${silence}, so the agents go on with the plan. ${advice}` }
     }
 
     const refusal = this.#peers.find((peer) => peer.isRefused())?.at.host.refusal
@@ -247,19 +254,19 @@ export class HostedRun {
       refused: `a login was refused (${refusal?.message})`,
     }
     const reason = `${causes[outcome]}; the plan may still be running, so nothing was removed. ${attach}`
-    return { ...open, status: 'lost', reason }
+    return { ...goesOn, status: 'lost', reason }
   }
 
   /** Adds why the hosts have ended, such as the time limit of a job, if agents were lost and the launcher knows. */
-  async #withCause(end: Heard): Promise<Heard> {
+  async #withWhyHostsEnded(end: Heard): Promise<Heard> {
     const isCompleted = end.status === 'completed'
-    const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
+    const hasLostNone = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
     // Inside a batch job, the time limit and scancel arrive as SIGTERM, so an aborted plan needs the cause too.
-    if (hasAll || end.status === 'interrupted') return end
+    if (hasLostNone || end.status === 'interrupted') return end
 
-    const isEmptied = this.#peers.every(({ state }) => state === 'gone')
+    const areAllFoldersGone = this.#peers.every(({ state }) => state === 'gone')
     const why =
-      (await whyEnded(this.#options.launcher, this.#options.targets)) ?? (isEmptied ? FETCHED_ELSEWHERE : null)
+      (await whyEnded(this.#options.launcher, this.#options.targets)) ?? (areAllFoldersGone ? FETCHED_ELSEWHERE : null)
     if (why === null) return end
     if (!isCompleted) return withAddition(end, why)
     say(`note: ${why}`)
@@ -272,7 +279,7 @@ export class HostedRun {
     this.#lookout.close()
 
     const peers = this.#peers.filter((peer) => peer.isToLeave)
-    const silent = this.#silent().filter((target) => !peers.some((peer) => peer.target === target))
+    const silent = this.#silentHosts().filter((target) => !peers.some((peer) => peer.target === target))
     const vanished = this.#peers.filter(({ state }) => state === 'gone').map(({ at }) => at.folder)
     for (const { at, hasEnded } of this.#peers) {
       if (hasEnded) leaving.looseEnds?.noteStopped(at.name)
@@ -294,10 +301,7 @@ export class HostedRun {
   }
 }
 
-/**
- * Asks the launcher why the run's hosts have ended, such as a time limit of Slurm or a deleted pod. Null if the launcher knows no cause, or
- * doesn't answer.
- */
+/** Asks the launcher why the hosts have ended, such as a time limit of Slurm. Null if it knows no cause, or doesn't answer. */
 export async function whyEnded(launcher: Launcher, targets: readonly string[]): Promise<string | null> {
   const why = await atMost(WHY_ENDED_MS, launcher.whyEnded(targets)).catch(() => null)
   return why === 'late' ? null : why

@@ -7,12 +7,12 @@ import { problemIn } from '../../../shared/system/host-error.ts'
 import { DATA_UMASK_VARIABLE, USER_UMASK_VARIABLE } from '../../../shared/system/user-umask.ts'
 import { say } from '../../terminal/say.ts'
 import { hostsNotReady, type ReadyHost } from './check-hosts.ts'
+import { COPIES_AT_ONCE, installProgram } from './copy-program.ts'
 import { chooseHome } from './home.ts'
 import type { Problem } from './host.ts'
 import { nameHosts } from './host-list.ts'
 import { HostProgress } from './host-progress.ts'
 import { sharedProblems } from './problems.ts'
-import { COPIES_AT_ONCE, installProgram } from './program.ts'
 import { type Answers, askHost } from './survey.ts'
 
 /** `$1`: folder of this version, `$2`: a name that all hosts of this start use. Of the hosts that share the folder, one gets "first". */

@@ -29,7 +29,7 @@ export interface RunOnHosts {
   readonly ownFolders: readonly string[]
   /** Hosts that may have files of the run, but haven't answered. */
   readonly silent: readonly string[]
-  /** Hosts that went with their files, and on whose replacement no peer has been started. */
+  /** Hosts that are gone with their files, as a deleted pod is, and whose replacement has had no peer yet. */
   readonly gone: readonly string[]
 }
 
@@ -41,36 +41,34 @@ export interface HostPeer {
   stop(): Promise<boolean>
 }
 
-/**
- * Ends a run on its hosts: stops the peers, fetches and removes their files and the run's own folders, and gives the hosts back. It tells
- * the user how to fetch or remove whatever stays on a host.
- */
+/** Stops the peers, fetches and removes their files and the run's own folders, and tells the user how to get or remove what stays. */
 export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leaving: Leaving): Promise<void> {
   const { runId, launcher } = run
   const peers = all.filter(({ at }) => !run.gone.includes(at.host.target))
   const silent = run.silent.filter((target) => !run.gone.includes(target))
   const removal = new OwnFolderRemoval(run.ownFolders)
 
-  // An agent that still works would fail on the missing files, and create new ones. So if any may, all get their chance to stop first.
-  const removesLast = (leaving.looseEnds?.unconfirmed.size ?? 0) > 0
+  // A host usually removes the own folders as soon as its peer has stopped. But an agent that still works would fail on the missing
+  // files, and create new ones. So if any agent hasn't confirmed its end, the removal waits until all had their chance to stop.
+  const removesAfterAll = (leaving.looseEnds?.unconfirmed.size ?? 0) > 0
   const stopped = new Set<Host>()
   const onStopped = async (host: Host): Promise<void> => {
     stopped.add(host)
-    if (!removesLast) await removal.removeOn(host)
+    if (!removesAfterAll) await removal.removeOn(host)
   }
   const unfetched = await leavePeers(
     peers.map((peer) => toLeave(peer, leaving, onStopped)),
     leaving,
   )
-  if (removesLast)
+  if (removesAfterAll)
     await atMost(REMOVE_MS, Promise.all([...stopped].map((host) => removal.removeOn(host))), leaving.quit)
   removal.warnings.tell()
 
   // The hosts whose files haven't arrived are kept, unless they are gone.
-  const left = [...unfetched.map(({ target }) => target), ...silent]
-  const gone = left.length === 0 ? [] : await launcher.goneOf(left)
-  const kept = left.filter((target) => !gone.includes(target))
-  // Slurm would have to kill the job steps of the helpers.
+  const withFiles = [...unfetched.map(({ target }) => target), ...silent]
+  const gone = withFiles.length === 0 ? [] : await launcher.goneOf(withFiles)
+  const kept = withFiles.filter((target) => !gone.includes(target))
+  // The idle helpers end first, or Slurm would have to kill their job steps.
   await Promise.all(peers.map(({ at }) => at.host.idle?.end()))
   await launcher.release(kept)
   const fetched = peers.flatMap(({ at }) => (kept.includes(at.host.target) ? [] : at.folder))
@@ -87,16 +85,15 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
     removal.noteIn(leaving.aftermath, [...peers.map(({ at }) => at.host.target), ...silent], gone)
 }
 
-/** Returns a peer on a host in the form that `leavePeers` takes. */
 function toLeave(peer: HostPeer, leaving: Leaving, onStopped: (host: Host) => Promise<void>): PeerToLeave {
   const { at } = peer
   const { host, folder } = at
-  const unstopped = `${host.target} does not answer, or could not stop its agent. Its process ID is in ${folder}/pid there`
+  const notStopped = `${host.target} does not answer, or could not stop its agent. Its process ID is in ${folder}/pid there`
   return {
     target: host.target,
     agent: at.name,
     async stop() {
-      if (!(await peer.stop())) throw new Error(unstopped)
+      if (!(await peer.stop())) throw new Error(notStopped)
       await onStopped(host)
       return peer.hasEnded
     },
@@ -153,7 +150,7 @@ class OwnFolderRemoval {
   }
 }
 
-/** Introduces the `--attach` for hosts that no word has reached, so that a plan that was cut short may go on there. */
+/** Returns the sentence before the `--attach` command, for hosts whose agents couldn't be stopped and may still work. */
 function introduceAttach(unstopped: readonly string[], runId: string, { end }: Leaving): string {
   const isOne = unstopped.length === 1
   const when = `When ${nameHosts(unstopped)} ${isOne ? 'is' : 'are'} back`
@@ -169,9 +166,10 @@ async function twice(step: () => Promise<void>): Promise<void> {
 
 async function fetchOwnFiles(at: PeerFolder, dir: string, { end }: Leaving): Promise<void> {
   const decisions = wantsDecisionLogs(end) ? ['results/*/former-*/decisions.jsonl', 'results/*/decisions.jsonl'] : []
-  const [placeOfOwn, nextPlace] = [placeIn(dir, at), placesOfDecisions(dir, at.name)]
+  const placeOfOwn = placeIn(dir, at)
+  const nextPlaceOfDecisions = placesOfDecisions(dir, at.name)
   await fetchFiles(at, [...ownFilesOf(at), ...decisions], (file) =>
-    file.endsWith('/decisions.jsonl') ? nextPlace() : placeOfOwn(file),
+    file.endsWith('/decisions.jsonl') ? nextPlaceOfDecisions() : placeOfOwn(file),
   )
 }
 
@@ -182,7 +180,7 @@ export function ownFilesOf({ name }: PeerFolder): string[] {
   return ['log*.jsonl', ...ofStages, 'results/*/private/*.txt']
 }
 
-/** Returns a function that maps the name of a file in a peer's folder to its path in the local result folder `dir`. */
+/** Maps a peer's file to its path in the result folder `dir`: `log.jsonl` to the agent's `events.jsonl`, and `results/FOLDER/a` to `a`. */
 export function placeIn(dir: string, { name }: PeerFolder): (file: string) => string {
   return (file) =>
     /^log(\.\d+)?\.jsonl$/.test(file)

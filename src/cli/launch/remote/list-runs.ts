@@ -17,8 +17,14 @@ works_in() { cwd=$(cd "/proc/$pid/cwd" 2> /dev/null && pwd -P) && [ "$cwd" = "$(
 `
 
 /**
- * Prints a line for each folder of this host's peers. Slurm sets `every_host` if it reads a shared home in place of a node.
- * The folders of other users are private, but their command lines have the run ID. Agents in containers have another network, and are left out.
+ * Prints these lines. A peer's folder is named RUN@STARTED@AGENT, and its file `pid` has the process ID and the name of its host.
+ *
+ *     peer LIFE<tab>FOLDER<tab>JSON   a peer of this host. LIFE is `alive`, `ended` or `elsewhere`, and JSON is its started.json
+ *     unreadable FOLDER               a peer whose `pid` can't be read
+ *     foreign USER RUN                another user's agent, known by its command line, unless it is in a container (another network)
+ *     listed yes                      the list is complete
+ *
+ * Slurm sets `every_host` if it reads a shared home in place of a node. The peers of all hosts are then listed, as `elsewhere`.
  */
 const LIST = `
 ${HOMES}
@@ -44,6 +50,7 @@ done
 echo 'listed yes'
 `
 
+/** Its groups: life, folder (with run ID, start and agent), and started.json. */
 const PEER = /^(alive|ended|elsewhere)\t(.*\/([^/@]+)@(\d{8}T\d{6}Z)@([^/@\t]+))\t(.*)$/
 const FOREIGN = /^(\w[\w.@-]*) (\S+)$/
 
@@ -73,10 +80,7 @@ export interface Listing {
   readonly silent: readonly string[]
 }
 
-/**
- * Asks a host which peers of any run it has, running or ended. Never rejects, and takes a bounded time: a host that doesn't answer is
- * listed as silent.
- */
+/** Lists a host's peers of any run, running or ended. Never rejects, and takes a bounded time: a host that doesn't answer is `silent`. */
 export async function listOn(host: Host): Promise<Listing> {
   const listing = await listFolders(host)
   // Slurm can't say whether a run that was started over SSH has ended.
@@ -84,31 +88,28 @@ export async function listOn(host: Host): Promise<Listing> {
   return { ...listing, peers }
 }
 
-/** Does the same, with all folders that the host can see. It also counts as silent if it can't read a folder of the run `wanted`. */
+/** Lists the peers of all folders that a host can see. It counts as silent if it doesn't answer, or can't read a folder of the run `wanted`. */
 export async function listFolders(host: Host, wanted?: string): Promise<Listing> {
   const { target } = host
-  const all = await askHost(host, LIST, []).catch(() => null)
-  if (all === null || all('listed').length === 0) return silentListing(target)
-  if (all('unreadable').some((folder) => folder.includes(`/runs/${wanted}@`))) return silentListing(target)
+  const linesOf = await askHost(host, LIST, []).catch(() => null)
+  if (linesOf === null || linesOf('listed').length === 0) return silentListing(target)
+  if (linesOf('unreadable').some((folder) => folder.includes(`/runs/${wanted}@`))) return silentListing(target)
 
-  const peers = all('peer').flatMap((line) => {
+  const peers = linesOf('peer').flatMap((line) => {
     const [, life, folder = '', runId = '', startedAt = '', name = '', text = ''] = PEER.exec(line) ?? []
     if (!plainName.pattern.test(runId)) return []
     const started = readStarted(text, runId)
     const at = { host, name, folder }
     return { at, runId, startedAt, isAlive: life === 'alive', isElsewhere: life === 'elsewhere', started }
   })
-  const foreign = all('foreign').flatMap((line) => {
+  const foreign = linesOf('foreign').flatMap((line) => {
     const [, user = '', runId = ''] = FOREIGN.exec(line) ?? []
     return plainName.pattern.test(runId) ? { target, user, runId } : []
   })
   return { peers, foreign, silent: [] }
 }
 
-/**
- * Connects to a host, and returns the peers of any run that it has. `use` may work on those peers before the connection is closed. Rejects
- * if there is no connection.
- */
+/** Connects to a host, and lists its peers. `use` may work on them before the connection is closed. Rejects if there is no connection. */
 export async function listPeersOn(
   launcher: Launcher,
   target: string,
@@ -120,10 +121,7 @@ export async function listPeersOn(
   return listing
 }
 
-/**
- * Lists the peers on the hosts of all runs that the launcher's scheduler knows. A scheduler gives each run its own hosts, so the hosts of a
- * wrong ID show nothing. Empty for a launcher without a scheduler.
- */
+/** Lists the peers of all runs that the launcher's scheduler knows, because each run has its own hosts there. Empty without a scheduler. */
 export async function listScheduled(launcher: Launcher): Promise<Listing> {
   const listings: Listing[] = []
   try {
@@ -143,7 +141,6 @@ export function ofLastStart(peers: readonly ListedPeer[]): ListedPeer[] {
   return peers.filter(({ startedAt }) => startedAt === starts.at(-1))
 }
 
-/** Returns the listing of a host that hasn't answered. */
 export function silentListing(target: string): Listing {
   return { peers: [], foreign: [], silent: [target] }
 }

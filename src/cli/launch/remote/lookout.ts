@@ -10,7 +10,7 @@ import type { PeerState } from './peer-folder.ts'
 const TICK_MS = 250
 /** The machine was asleep if a tick takes longer. That time counts for no limit. */
 const TICK_MAX_MS = 10_000
-/** A followed agent says something every second or two. */
+/** A longer time without a message counts as silence. A followed agent says something every second or two. */
 const QUIET_MS = 3000
 /** The pause between two looks at a host. It grows by a tenth of the silence. */
 const PAUSE_MS = 1000
@@ -32,10 +32,13 @@ export interface Watched {
   stop(): Promise<unknown>
 }
 
-/** `over`: no peer works on the plan any more. After all others, the plan may go on. */
+/**
+ * Why the command stops waiting. Only after `over` has the plan ended: no peer works on it any more. Otherwise a host has `refused` a login,
+ * the hosts were `unreachable` or frozen for `GIVE_UP_MS`, or the plan was `not stopped` after Ctrl-C because no working peer answers.
+ */
 export type WaitEnd = 'over' | 'refused' | 'unreachable' | 'not stopped'
 
-/** What was found since an agent was last heard. All times are in ms awake. */
+/** What was found since an agent was last heard. All times are by the lookout's `#awakeMs`. */
 interface Silence {
   readonly since: number
   /** The last answer of each host. */
@@ -44,22 +47,21 @@ interface Silence {
   workingAt: number
   /** The same, without frozen peers. */
   movingAt: number
+  /** When a host first knew the end that the group has decided. */
   decidedAt: number | null
 }
 
-/**
- * Polls the hosts for the state of their peers while no agent is heard, and decides when the command stops waiting, which resolves
- * `outcome`.
- */
 export class Lookout {
   readonly #peers: readonly Watched[]
   readonly #outcome = Promise.withResolvers<WaitEnd>()
   /** When to look at each peer again; infinite during a look. */
   readonly #dueAt = new Map<Watched, number>()
   #timer: NodeJS.Timeout | undefined
+  /** The clock of this class: the time since `start`, without the time that this machine was asleep. */
   #awakeMs = 0
   #silence = silenceSince(0)
-  #stoppedAt: number | null = null
+  /** When the user asked to stop the plan. */
+  #stopAskedAt: number | null = null
 
   constructor(peers: readonly Watched[]) {
     this.#peers = peers
@@ -80,7 +82,7 @@ export class Lookout {
 
   /** Starts to watch for silence. Call it once the plan is accepted. `stop` fires when the user asks to stop the plan. */
   start(stop?: AbortSignal): void {
-    if (stop !== undefined) addAbortListener(stop, () => (this.#stoppedAt ??= this.#awakeMs))
+    if (stop !== undefined) addAbortListener(stop, () => (this.#stopAskedAt ??= this.#awakeMs))
 
     let tickAt = performance.now()
     this.#timer ??= setInterval(() => {
@@ -143,7 +145,7 @@ export class Lookout {
 
   /** How long the user has been waiting for a stop, counted from `since` at the earliest. */
   #stoppingFor(since: number): number {
-    return this.#stoppedAt === null ? 0 : this.#awakeMs - Math.max(since, this.#stoppedAt)
+    return this.#stopAskedAt === null ? 0 : this.#awakeMs - Math.max(since, this.#stopAskedAt)
   }
 }
 

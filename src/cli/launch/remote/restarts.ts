@@ -23,7 +23,7 @@ const PAUSE_MAX_MS = 10_000
 const FAILED_PAUSE_MAX_MS = 60_000
 /** A new peer looks as if it had ended until its script has begun. So its host isn't examined for this long, unless it does end. */
 const STARTING_MS = 10_000
-/** The list of connected peers is used for this long for each agent: a quarter of a second with 1,000. */
+/** The list of connected peers is cached for this time multiplied by the number of agents: a quarter of a second with 1,000. */
 const LIST_AGE_EACH_MS = 0.25
 
 /** One agent on its host. It has a new peer after each restart. */
@@ -40,10 +40,10 @@ export interface HostedAgent extends PlannedHost {
 /** The last peer of an agent. */
 interface LastPeer {
   readonly peer: RemotePeer | null
-  /** It has been in the mesh. */
+  /** It has been in the mesh. `#awaitReturn` sets this when it sees the peer there. */
   wasSeen: boolean
   /** The pause before the next start if it never gets there. */
-  readonly failedMs: number
+  readonly backoffMs: number
 }
 
 export interface RestartOptions {
@@ -56,19 +56,18 @@ export interface RestartOptions {
   readonly isInTouch: () => boolean
 }
 
-/** Watches the agents of a plan with `rejoin`, and starts a new peer for each lost one as soon as its host can run it again. */
 export class Restarts {
   readonly #options: RestartOptions
   readonly #onPeer: (peer: RemotePeer, isOnSameHost: boolean) => void
   readonly #needs: Needs
   /** By agent. The peers that started last come first, because the addresses of the others may be outdated. */
   #addresses: ReadonlyMap<string, readonly string[]>
-  /** Hosts that went with their files, and have had no peer since. */
+  /** Hosts that are gone with their files, as a deleted pod is, and whose replacement has had no peer yet. */
   readonly #emptied = new Set<string>()
   /** The connections that were made here. */
   readonly #opened = new Set<Host>()
   /** Peer IDs that the other agents have lost. They notice a silent host much sooner than this command's connections do. */
-  #lost: ReadonlySet<string> = new Set()
+  #lostPeerIds: ReadonlySet<string> = new Set()
   /** The connected peers by agent, and when they were listed. */
   #connected: ReadonlyMap<string, readonly PeerInfo[]> = new Map()
   #listedAt = Number.NEGATIVE_INFINITY
@@ -85,11 +84,12 @@ export class Restarts {
     this.#addresses = new Map(agents.map(({ name, atStart }) => [name, atStart.addresses]))
     this.#needs = needsOf(options.settings.plan, options.settings.command, [...this.#addresses.keys()])
     // Only other agents can admit a new peer.
-    if (agents.length > 1) for (const agent of agents) void this.#keep(agent)
+    if (agents.length > 1) for (const agent of agents) void this.#keepRunning(agent)
   }
 
+  /** Learns from a view of the plan which peers the agents have lost. */
   see({ agents }: Pick<PlanView, 'agents'>): void {
-    this.#lost = new Set(agents.flatMap(({ peer, state }) => (state === 'dead' ? peer : [])))
+    this.#lostPeerIds = new Set(agents.flatMap(({ peer, state }) => (state === 'dead' ? peer : [])))
   }
 
   /** No peer is started after this. */
@@ -108,20 +108,23 @@ export class Restarts {
   }
 
   /** Starts a new peer for one agent each time that it is lost, until `stop`. */
-  async #keep(agent: HostedAgent): Promise<void> {
+  async #keepRunning(agent: HostedAgent): Promise<void> {
     let { host } = agent
-    for (let last: LastPeer = { peer: agent.peer, wasSeen: true, failedMs: 0 }; ;) {
+    let last: LastPeer = { peer: agent.peer, wasSeen: true, backoffMs: 0 }
+    while (true) {
       const ready = await this.#awaitReturn(agent, last)
       if (ready === null || this.#isStopped) return
+
       last.peer?.hangUp()
-      // The first host stays open, because the client's connections go through its tunnel.
+      // The agent's original `Host` stays open, because this command reaches the mesh through its tunnel. Later ones are closed.
       if (host === agent.host) host?.hangUp()
       else if (host !== null) void this.#close(host)
       host = ready.host
-      const failedMs = last.wasSeen ? 0 : Math.min(FAILED_PAUSE_MAX_MS, 2 * last.failedMs + PAUSE_MS)
-      // A new pod has nothing yet. If this fails, the peer says that it lacks its log.
+
+      const backoffMs = last.wasSeen ? 0 : Math.min(FAILED_PAUSE_MAX_MS, 2 * last.backoffMs + PAUSE_MS)
+      // A new pod lacks the logs that a replay reads. If the copy fails, the peer says so.
       await this.#options.settings.logs?.copyTo(host, agent.folder).catch(() => {})
-      last = { peer: this.#start(ready, agent.folder), wasSeen: false, failedMs }
+      last = { peer: this.#start(ready, agent.folder), wasSeen: false, backoffMs }
     }
   }
 
@@ -131,7 +134,7 @@ export class Restarts {
     const { settings } = this.#options
     const others = [...this.#addresses].filter(([other]) => other !== name)
     this.#addresses = new Map([[name, facts.addresses], ...others])
-    const byPresence = others.toSorted(([a], [b]) => Number(this.#isThere(b)) - Number(this.#isThere(a)))
+    const byPresence = others.toSorted(([a], [b]) => Number(this.#isInMesh(b)) - Number(this.#isInMesh(a)))
     const peer = startPeer(ready, settings, { folder, others: byPresence.slice(0, JOINED_HOSTS).map(([, ips]) => ips) })
     const isOnNewHost = this.#emptied.delete(target)
     this.#onPeer(peer, !isOnNewHost)
@@ -140,14 +143,14 @@ export class Restarts {
   }
 
   /** Tells whether this command is connected to a peer of the agent that the others haven't lost. */
-  #isThere(agent: string): boolean {
-    // Each agent's loop asks, and a list of all peers for each would grow with their square.
+  #isInMesh(agent: string): boolean {
+    // The list is cached, because the loop of each agent asks.
     if (performance.now() - this.#listedAt >= LIST_AGE_EACH_MS * this.#addresses.size) {
       const connected = agentsOf(this.#options.mesh).filter(({ connected }) => connected)
       this.#connected = Map.groupBy(connected, ({ name }) => name)
       this.#listedAt = performance.now()
     }
-    return this.#connected.get(agent)?.some(({ peerId }) => !this.#lost.has(peerId)) === true
+    return this.#connected.get(agent)?.some(({ peerId }) => !this.#lostPeerIds.has(peerId)) === true
   }
 
   /**
@@ -155,27 +158,29 @@ export class Restarts {
    * silently, so the host is also examined if only the mesh misses its peer.
    */
   async #awaitReturn(agent: HostedAgent, last: LastPeer): Promise<ReadyHost | null> {
-    void last.peer?.end.then(async () => {
-      if (!last.wasSeen && !this.#isStopped) tell(`warning: ${(await last.peer?.startError())?.message}`)
-    })
-    const told = new Set<string>()
-    const tell = (text: string): void => {
-      if (!told.has(text) && !this.#isStopped) say(text)
-      told.add(text)
+    const said = new Set<string>()
+    const sayOnce = (text: string): void => {
+      if (!said.has(text) && !this.#isStopped) say(text)
+      said.add(text)
     }
-    for (let seenAt = performance.now(); ;) {
+    void last.peer?.end.then(async () => {
+      if (!last.wasSeen && !this.#isStopped) sayOnce(`warning: ${(await last.peer?.startError())?.message}`)
+    })
+
+    let seenAt = performance.now()
+    while (true) {
       await sleep(Math.min(PAUSE_MAX_MS, PAUSE_MS + (performance.now() - seenAt) / 10), null, { ref: false })
       if (this.#isStopped) return null
       if (!this.#options.isInTouch()) continue
 
       const hasEnded = last.peer?.exitCode != null
-      if (this.#isThere(agent.name) && !hasEnded) {
+      if (this.#isInMesh(agent.name) && !hasEnded) {
         last.wasSeen = true
         seenAt = performance.now()
-        told.clear()
+        said.clear()
       } else if (performance.now() - seenAt >= this.#leastAwayMs(last, hasEnded)) {
-        const ready = await this.#readyHostOf(agent, tell).catch((error: unknown) => {
-          tell(`waiting for ${agent.target}: ${problemIn(error)}`)
+        const ready = await this.#readyHostOf(agent, sayOnce).catch((error: unknown) => {
+          sayOnce(`waiting for ${agent.target}: ${problemIn(error)}`)
           return null
         })
         if (ready !== null) return ready
@@ -184,40 +189,38 @@ export class Restarts {
   }
 
   /** Returns how long the peer must have been missing before its host is examined. */
-  #leastAwayMs({ wasSeen, failedMs }: LastPeer, hasEnded: boolean): number {
+  #leastAwayMs({ wasSeen, backoffMs }: LastPeer, hasEnded: boolean): number {
     const pauseMs = this.#options.pauseMs ?? 0
     if (wasSeen) return pauseMs
     // `--kill` may end a peer again before this command has seen it.
-    return Math.max(pauseMs, failedMs, hasEnded ? 0 : STARTING_MS)
+    return Math.max(pauseMs, backoffMs, hasEnded ? 0 : STARTING_MS)
   }
 
-  /**
-   * Returns the agent's host if it is ready for a new peer. Null while the old peer runs, or the host is being replaced. Throws why no peer
-   * can start yet. It makes a new connection, so that it doesn't disturb a peer that is only cut off.
-   */
-  async #readyHostOf(agent: HostedAgent, tell: (text: string) => void): Promise<ReadyHost | null> {
+  /** Null while the old peer runs, or the host is being replaced. Throws why no peer can start yet. */
+  async #readyHostOf(agent: HostedAgent, sayOnce: (text: string) => void): Promise<ReadyHost | null> {
     const { launcher } = this.#options
     const { target } = agent
     if ((await launcher.goneOf([target])).length > 0) {
       if (this.#isStopped) return null
       const why = this.#emptied.has(target) ? null : await launcher.whyEnded([target])
-      if (why !== null) tell(`${why}; replacing it`)
+      if (why !== null) sayOnce(`${why}; replacing it`)
       this.#emptied.add(target)
       await launcher.replace?.(target)
       return null
     }
+    // A new connection doesn't disturb a peer that is only cut off.
     const host = await launcher.connect(target)
     this.#opened.add(host)
     let ready: ReadyHost | null = null
     try {
-      if (!this.#isStopped) ready = await this.#prepare(agent, host)
+      if (!this.#isStopped) ready = await this.#prepareHost(agent, host)
       return ready
     } finally {
       if (ready === null) await this.#close(host)
     }
   }
 
-  async #prepare({ target, name, folder, atStart }: HostedAgent, host: Host): Promise<ReadyHost | null> {
+  async #prepareHost({ target, name, folder, atStart }: HostedAgent, host: Host): Promise<ReadyHost | null> {
     const state = await stateOf({ host, name, folder })
     // After a power cut the folder may be damaged or gone. The check of the port then shows whether the old peer runs.
     if (['working', 'idle', 'decided'].includes(state)) return null
@@ -225,9 +228,7 @@ export class Restarts {
     if (Array.isArray(ready)) throw new Error(ready.join('; '))
     if (ready.facts.isBetweenBoots && !atStart.isBetweenBoots) throw new Error('it is starting or shutting down')
     // An audit of the empty folder below a mount would report that all is lost.
-    const unmounted = atStart.mounts.filter(
-      (mount) => !ready.mounts.some((now) => `${now}/`.startsWith(mount.replace(/\/?$/, '/'))),
-    )
+    const unmounted = atStart.mounts.filter((former) => !ready.mounts.some((now) => isAtOrBelow(now, former)))
     if (unmounted.length > 0) throw new Error(`nothing is mounted at ${unmounted.join(', ')}`)
     return await installOn(ready)
   }
@@ -236,4 +237,8 @@ export class Restarts {
     this.#opened.delete(host)
     await host.close().catch(() => {})
   }
+}
+
+function isAtOrBelow(folder: string, top: string): boolean {
+  return `${folder}/`.startsWith(top.endsWith('/') ? top : `${top}/`)
 }

@@ -1,6 +1,10 @@
 /**
  * If the user has another uid on some hosts, one agent may be unable to write into the folders that another creates. This tries that on
- * the storage itself, because a server may map users, and ACLs may grant more than modes show.
+ * the storage itself, because a server may map users, and ACLs may grant more than modes show. A place is a path that an agent writes to.
+ *
+ * 1. Some hosts, the makers, run `OFFER`: at each place they make a trial folder, with a subfolder for each grant.
+ * 2. Every host runs `TRY`: it writes into the subfolders of the other uids, and reports the least grant that works.
+ * 3. All agents get the widest grant that any host needs, and the makers remove their folders.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -84,11 +88,7 @@ interface Writer {
   readonly trial: string
 }
 
-/**
- * Tests on the storage whether agents with different uids can write into each other's folders. Returns as `grant` the permissions that
- * their umask must also allow (`g+rwx` or `a+rwx`; null if none), and the problems that no umask solves. It tests nothing if all have the
- * same uid. `writtenBy`: the local paths to which an agent writes. Throws a PacelineError `HOST_UNUSABLE` if a host stops answering.
- */
+/** Runs the trial, unless all hosts have the same uid. `writtenBy`: an agent's places. Throws `HOST_UNUSABLE` if a host stops answering. */
 export async function tryRights(
   hosts: readonly SurveyedHost[],
   writtenBy: (agent: string) => readonly string[],
@@ -101,12 +101,13 @@ export async function tryRights(
   const makers = someOfEachUid(writers)
   const offers = makers.map(offer)
   try {
-    const unknown = (await Promise.all(offers.map(({ made }) => made))).flat()
-    if (unknown.length > 0) return { grant: null, problems: unknown }
+    const offerProblems = (await Promise.all(offers.map(({ made }) => made))).flat()
+    if (offerProblems.length > 0) return { grant: null, problems: offerProblems }
 
     const tried = await Promise.all(writers.map((writer) => tryOthers(writer, makers)))
     const needed = tried.flatMap(({ needs }) => needs)
     return {
+      // The first grant needs no change of the umask.
       grant: GRANTS.slice(1).findLast((grant) => needed.includes(grant)) ?? null,
       problems: tried.flatMap(({ problems }) => problems),
     }
@@ -130,6 +131,7 @@ export function describeGrant(grant: Grant, hosts: readonly SurveyedHost[]): str
   return `the agents have different uids (${uids}), so ${who} may write to their test data, as to the folder above it`
 }
 
+/** Starts `OFFER` on a host. `made` resolves when its folders exist, or to the reason why they don't. */
 function offer({ ready: { host }, places, trial }: Writer): { made: Promise<Problem[]>; remove: () => Promise<void> } {
   const script = host.start(OFFER, [trial, ...places])
   const ended = new Promise((resolve) => script.once('close', resolve).once('error', resolve))
@@ -153,20 +155,20 @@ function offer({ ready: { host }, places, trial }: Writer): { made: Promise<Prob
 
 async function tryOthers(
   { ready, places, trial }: Writer,
-  writers: readonly Writer[],
+  makers: readonly Writer[],
 ): Promise<{ needs: string[]; problems: Problem[] }> {
-  const others = writers.filter((other) => other.ready.facts.uid !== ready.facts.uid)
-  const all = await askHost(ready.host, TRY, [trial, others.map((other) => other.trial).join(' '), ...places])
+  const others = makers.filter((other) => other.ready.facts.uid !== ready.facts.uid)
+  const linesOf = await askHost(ready.host, TRY, [trial, others.map((other) => other.trial).join(' '), ...places])
 
-  // One other host is enough to show the cause.
-  const makers = new Map<string, SurveyedHost>()
-  for (const line of all('denied')) {
+  // Each line is `TRIAL FOLDER`. For each folder, one maker is enough to show the cause.
+  const makerOfDenied = new Map<string, SurveyedHost>()
+  for (const line of linesOf('denied')) {
     const maker = others.find((other) => line.startsWith(other.trial))
-    if (maker !== undefined) makers.set(line.slice(maker.trial.length + 1), maker.ready)
+    if (maker !== undefined) makerOfDenied.set(line.slice(maker.trial.length + 1), maker.ready)
   }
-  const problems = [...makers].map(([folder, { target, facts }]): Problem => {
+  const problems = [...makerOfDenied].map(([folder, { target, facts }]): Problem => {
     const what = `uid ${ready.facts.uid} can't write into the folders that uid ${facts.uid} of ${target} uses in ${folder}`
     return [ready.target, `${what}; use one uid on all hosts, or give that folder a common group and "chmod g+ws"`]
   })
-  return { needs: all('needs'), problems }
+  return { needs: linesOf('needs'), problems }
 }

@@ -20,7 +20,7 @@ import { BroughtLogs } from './bring-logs.ts'
 import { checkHosts, type ReadyHost } from './check-hosts.ts'
 import { DeathWatch } from './death-watch.ts'
 import { joinOnHosts } from './find-run.ts'
-import { JOINED_HOSTS, nameHosts, planHosts } from './host-list.ts'
+import { JOINED_HOSTS, nameHosts } from './host-list.ts'
 import { HostProgress } from './host-progress.ts'
 import { HostedPeer } from './hosted-peer.ts'
 import { HostedRun, whyEnded } from './hosted-run.ts'
@@ -28,6 +28,7 @@ import { installOnAll } from './install.ts'
 import { abortCommand, attachCommand, type Launcher, type NewRun } from './launcher.ts'
 import { checkThisMachine } from './limits.ts'
 import { peerFolder, removeFolder, stateOf } from './peer-folder.ts'
+import { planHosts } from './plan-hosts.ts'
 import type { RemotePeer } from './remote-peer.ts'
 import type { HostedAgent } from './restarts.ts'
 import { type AtStart, saveRun } from './run-state.ts'
@@ -39,16 +40,13 @@ import { tryNetwork } from './try-network.ts'
 interface Running {
   readonly run: HostedRun
   readonly settings: PeerSettings
+  /** Aborts the plan if this command is killed, unless it was dismissed. */
   readonly deathWatch: DeathWatch
 }
 
-/**
- * Runs the peers of a new run on a launcher's hosts: it checks the hosts, installs the program, starts a peer on each, and leaves them at
- * the end.
- */
 export class HostPeers implements PeerSet {
   readonly isHere = false
-  readonly #new: NewRun
+  readonly #newRun: NewRun
   readonly #launcher: Launcher
   readonly #startedAt = new Date()
   /** The hosts that the run is to use, and those that have passed their checks. Both are empty until `start` knows them. */
@@ -56,25 +54,23 @@ export class HostPeers implements PeerSet {
   #hosts: readonly ReadyHost[] = []
   /** Null until the peers are started. */
   #running: Running | null = null
+
   constructor(run: NewRun, launcher: Launcher) {
-    this.#new = run
+    this.#newRun = run
     this.#launcher = launcher
   }
 
-  /**
-   * Returns the flags with which another command gets the same hosts. They name no file of hosts, which may be a pipe, or be edited by
-   * then. With `--ssh`, the plan names the hosts.
-   */
+  /** These flags name no file of hosts, which may be a pipe, or be edited by then. With `--ssh`, the plan names the hosts. */
   flags(): Partial<Options<'run'>> {
-    return this.#new.command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
+    return this.#newRun.command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
   }
 
   #folderOf({ facts, name }: ReadyHost): string {
-    return peerFolder(facts.home, this.#new.runId, this.#startedAt, name)
+    return peerFolder(facts.home, this.#newRun.runId, this.#startedAt, name)
   }
 
   async start(stop: Stop, onFailure: (error: unknown) => void): Promise<StartedPeers> {
-    const { runId, command, ownFolders } = this.#new
+    const { runId, command, ownFolders } = this.#newRun
     const { port, envFile, backAfter } = command
     const progress = new HostProgress()
     addAbortListener(stop.orderly, () => progress.close())
@@ -87,6 +83,7 @@ export class HostPeers implements PeerSet {
     const settings = { runId, command, plan, secret, logs, environment, ownFolders, started }
 
     const agents = this.#hosts.map((ready) => this.#startAgent(ready, settings))
+    // A process is one start of a peer. A `HostedPeer` tracks the agent's state, also across restarts.
     const processes = agents.map(({ peer }) => peer)
     const launcher = this.#launcher
     const peers = processes.map((one) => new HostedPeer(one.at, launcher, one))
@@ -96,7 +93,7 @@ export class HostPeers implements PeerSet {
     this.#running = running
     for (const peer of processes) void failIfEndedEarly(peer, () => run.isWatched).catch(onFailure)
 
-    // Without the saved run, --attach needs the flags that name the hosts. A cleanup has the ID of another run.
+    // If saving fails, --attach only needs the flags that name the hosts. A cleanup isn't saved, because it has the ID of another run.
     if (command.cleanupRun === null) await this.#save(running).catch(() => {})
 
     return {
@@ -114,26 +111,30 @@ export class HostPeers implements PeerSet {
         run.tellEnds(mesh, processes)
         if (hasRejoin(plan) || backAfter !== null) run.keepPeers(agents, { settings, mesh, pauseMs: backAfter })
       },
-      conclude: async (end) =>
-        end.status === 'accepted' ? await this.#save(running).then(() => end) : await run.conclude(end, stop.atOnce),
+      conclude: async (end) => {
+        const isDetached = end.status === 'accepted'
+        if (!isDetached) return await run.conclude(end, stop.atOnce)
+        await this.#save(running)
+        return end
+      },
     }
   }
 
   /** Gets the hosts, checks them, and installs the program there. Returns the plan with the names of their agents. */
   async #prepareHosts(stop: AbortSignal, progress: HostProgress): Promise<Plan> {
-    const { command } = this.#new
-    const { wanted } = this.#new.plan
+    const { command } = this.#newRun
+    const { wanted } = this.#newRun.plan
     const targets = await this.#launcher.acquire()
     stop.throwIfAborted()
 
     const planned = planHosts(targets, wanted.kind === 'names' ? wanted.names : [])
     this.#targets = planned.map(({ target }) => target)
     const names = planned.map(({ name }) => name)
-    const plan = withAgents(this.#new.plan, names)
+    const plan = withAgents(this.#newRun.plan, names)
     checkAgentsFit(plan, planned.length)
-    const onKills = checkFaults(command, plan, names)
-    tellNotices({ ...this.#new, plan }, planned.length)
-    if (onKills !== null) say(`note: ${onKills}`)
+    const faultNote = checkFaults(command, plan, names)
+    tellNotices({ ...this.#newRun, plan }, planned.length)
+    if (faultNote !== null) say(`note: ${faultNote}`)
     checkThisMachine(planned.length, this.#launcher.site.kind)
 
     say(`Checking ${plural(planned.length, 'host')}: ${nameHosts(this.#targets)}`)
@@ -145,12 +146,12 @@ export class HostPeers implements PeerSet {
 
   /** Copies the logs of a replay to all hosts. If that fails or is stopped, no peer will run, so it removes their folders and throws. */
   async #bringLogs(signal: AbortSignal): Promise<BroughtLogs> {
-    const logs = await BroughtLogs.read(this.#new.inputs)
+    const logs = await BroughtLogs.read(this.#newRun.inputs)
     const copies = await Promise.allSettled(this.#hosts.map((ready) => logs.copyTo(ready.host, this.#folderOf(ready))))
     const failed = copies.find((copy) => copy.status === 'rejected')
     if (failed === undefined && !signal.aborted) return logs
 
-    const used = this.#new.inputs.length === 0 ? [] : this.#hosts
+    const used = this.#newRun.inputs.length === 0 ? [] : this.#hosts
     await Promise.allSettled(used.map((ready) => removeFolder(ready.host, this.#folderOf(ready))))
     throw failed?.reason ?? signal.reason
   }
@@ -174,6 +175,7 @@ export class HostPeers implements PeerSet {
 
   async leave(leaving: Leaving): Promise<void> {
     const { end } = leaving
+    // On any return, this closes the connections, and then stops watching the peers.
     await using held = new AsyncDisposableStack()
     const running = this.#running
     held.use(running?.run)
@@ -194,7 +196,7 @@ export class HostPeers implements PeerSet {
 
   /** Leaves the peers alone, because the plan goes on without this command. */
   async #letGo(running: Running, { status }: Outcome, { data }: Aftermath): Promise<void> {
-    const { runId, command, ownFolders } = this.#new
+    const { runId, command, ownFolders } = this.#newRun
     running.deathWatch.dismiss()
     if (status === 'accepted') {
       const attach = attachCommand(runId, {}, command.out)

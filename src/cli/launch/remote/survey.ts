@@ -32,13 +32,13 @@ export interface HostFacts {
 /** Containers usually don't have this file. */
 export const NEIGHBORS_FILE = '/proc/sys/net/ipv4/neigh/default/gc_thresh3'
 
-/** Defines `is_listening PORT`. */
+/** Defines `is_listening PORT`. The kernel writes ports in hex, and 0A is the state LISTEN. */
 export const IS_LISTENING = `
 is_listening() { grep -qs ":$(printf %04X "$1") [0:]* 0A " /proc/net/tcp /proc/net/tcp6; }
 `
 
-/** `$1`: port, others: folders to look for. Only a POSIX shell and the usual small programs are needed. */
-const SCRIPT = `
+/** Prints `name value` lines for `readFacts`. `$1`: port, others: folders to look for. It only needs a POSIX shell and its usual tools. */
+const SURVEY = `
 ${IS_LISTENING}
 port=$1; shift
 read -r line; echo "input $line"
@@ -59,8 +59,8 @@ for folder; do [ -e "$folder" ] && echo "folder $folder"; done
 exit 0
 `
 
-/** The program and the key will come the same way. It is a comment, in case another shell reads it. */
-const INPUT = '# paceline'
+/** The script echoes this line, which proves that the program and the key can come on standard input. As a comment, it harms no shell. */
+const TEST_INPUT = '# paceline'
 
 const PLATFORMS: Readonly<Record<string, string>> = {
   'Linux x86_64': 'linux-x64',
@@ -72,10 +72,7 @@ const PLATFORMS: Readonly<Record<string, string>> = {
 /** The values of the lines with this name. */
 export type Answers = (name: string) => string[]
 
-/**
- * Runs a script that prints `name value` lines on a host, and returns a function that looks up the values by name. Throws a PacelineError
- * `HOST_UNUSABLE` if the script fails, hangs or prints nothing.
- */
+/** Runs a script that prints `name value` lines on a host. Throws a PacelineError `HOST_UNUSABLE` if it fails, hangs or prints nothing. */
 export async function askHost(host: Host, script: string, args: readonly string[], input?: Input): Promise<Answers> {
   const output = await runCheck(host, script, args, input)
   if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
@@ -106,22 +103,19 @@ function answersIn(text: string): Answers {
   return (name) => lines.flatMap((line) => (line.startsWith(`${name} `) ? [line.slice(name.length + 1)] : []))
 }
 
-/**
- * Collects a host's platform, addresses and limits with one script, and looks whether `port` is taken and which `folders` exist. Throws a
- * PacelineError `HOST_UNUSABLE` if the host can't run Paceline's scripts.
- */
+/** Collects a host's facts, also whether `port` is taken and which `folders` exist. Throws `HOST_UNUSABLE` if it can't run our scripts. */
 export async function surveyHost(host: Host, port: number, folders: readonly string[]): Promise<HostFacts> {
-  const all = await askHost(host, SCRIPT, [String(port), ...folders], [Buffer.from(`${INPUT}\n`)])
-  if (all('input')[0] !== INPUT) {
+  const valuesOf = await askHost(host, SURVEY, [String(port), ...folders], [Buffer.from(`${TEST_INPUT}\n`)])
+  if (valuesOf('input')[0] !== TEST_INPUT) {
     const text = 'its login shell takes the input of commands; let files such as ~/.bashrc read only from a terminal'
     throw new HostError('HOST_UNUSABLE', host.target, text)
   }
-  if (all('lacks').length > 0) {
-    const text = `its shell doesn't find ${all('lacks').join(', ')}; install what is missing, or correct PATH there`
+  if (valuesOf('lacks').length > 0) {
+    const text = `its shell doesn't find ${valuesOf('lacks').join(', ')}; install what is missing, or correct PATH there`
     throw new HostError('HOST_UNUSABLE', host.target, text)
   }
 
-  const facts = readFacts(all)
+  const facts = readFacts(valuesOf)
   return host.addresses.length > 0 ? { ...facts, addresses: host.addresses } : facts
 }
 
@@ -133,10 +127,7 @@ for place; do
 done
 `
 
-/**
- * Asks a host for the mount points that hold these absolute paths, and returns each mount point once. Throws a PacelineError
- * `HOST_UNUSABLE`.
- */
+/** Returns the mount points that hold these absolute paths on a host, each once. Throws a PacelineError `HOST_UNUSABLE`. */
 export async function mountsOn(host: Host, places: readonly string[]): Promise<string[]> {
   if (places.length === 0) return []
   const output = await runCheck(host, MOUNTS, places)
@@ -145,21 +136,21 @@ export async function mountsOn(host: Host, places: readonly string[]): Promise<s
   return [...new Set(lines)].filter((line) => line.startsWith('/'))
 }
 
-function readFacts(all: Answers): HostFacts {
-  const system = all('system')[0] ?? ''
+function readFacts(valuesOf: Answers): HostFacts {
+  const system = valuesOf('system')[0] ?? ''
   return {
     platform: PLATFORMS[system] ?? system,
-    addresses: [...new Set(all('address'))].filter((ip) => ip !== '' && !isLoopback(ip)),
-    libc: libcIn(all('libc')[0] ?? ''),
-    uid: all('uid')[0] ?? '',
-    isPortTaken: all('taken').length > 0,
-    hasPeer: all('peer').length > 0,
-    hasFio: all('fio').length > 0,
-    hasGzip: all('gzip').length > 0,
-    folders: all('folder'),
-    isBetweenBoots: all('nologin').length > 0,
-    limits: limitsIn(all('Max').join('\n')),
-    neighborsMax: Number(all('neighbors')[0]) || Number.POSITIVE_INFINITY,
+    addresses: [...new Set(valuesOf('address'))].filter((ip) => ip !== '' && !isLoopback(ip)),
+    libc: libcIn(valuesOf('libc')[0] ?? ''),
+    uid: valuesOf('uid')[0] ?? '',
+    isPortTaken: valuesOf('taken').length > 0,
+    hasPeer: valuesOf('peer').length > 0,
+    hasFio: valuesOf('fio').length > 0,
+    hasGzip: valuesOf('gzip').length > 0,
+    folders: valuesOf('folder'),
+    isBetweenBoots: valuesOf('nologin').length > 0,
+    limits: limitsIn(valuesOf('Max').join('\n')),
+    neighborsMax: Number(valuesOf('neighbors')[0]) || Number.POSITIVE_INFINITY,
   }
 }
 

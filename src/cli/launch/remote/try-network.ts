@@ -30,7 +30,7 @@ const ANSWER_MS = 20_000
 
 /** Up to this number of hosts, all pairs are tried. */
 const ALL_PAIRS_MAX = barrierLimits.smallRunMax
-/** All of them send large messages to the same few hosts. */
+/** Only this many agents try at once, because all send large messages to the same few hosts. */
 const ASKED_AT_ONCE = 32
 
 type Failed = Extract<PathTrial, { result: 'failed' }>
@@ -43,10 +43,7 @@ export interface HostTrials {
   readonly trials: ReadonlyMap<string, PathTrial>
 }
 
-/**
- * Waits for the agents, and lets them test the network paths between their hosts. If two hosts have no working path, it closes the mesh and
- * throws a PacelineError `HOSTS_NOT_READY`. `stop` ends the trial.
- */
+/** Waits for the agents, and runs the trial until `stop`. If two hosts have no working path, it closes the mesh and throws `HOSTS_NOT_READY`. */
 export async function tryNetwork(
   mesh: Mesh,
   hosts: readonly PlannedHost[],
@@ -111,7 +108,7 @@ async function tryPaths(
   const isSmall = hosts.length <= ALL_PAIRS_MAX
   // As in the roster of a plan that counts its agents.
   const roster = present.map(({ name }) => name).sort()
-  const namedFor = (agent: PeerInfo): PeerInfo[] => {
+  const partnersOf = (agent: PeerInfo): PeerInfo[] => {
     if (isSmall) return present
     const witnesses = witnessesOf(agent.name, roster, () => true).flatMap((name) => byName.get(name) ?? [])
     return [...new Set([...present.slice(0, JOINED_HOSTS), ...witnesses])]
@@ -120,7 +117,7 @@ async function tryPaths(
   const inTurn = fewAtOnce(ASKED_AT_ONCE)
   const asked = hosts.map(async ({ name, target }) => {
     const agent = byName.get(name)
-    const trials = agent === undefined ? [] : await inTurn(() => askAgent(mesh, agent, namedFor(agent), stop))
+    const trials = agent === undefined ? [] : await inTurn(() => askAgent(mesh, agent, partnersOf(agent), stop))
     return { target, agent, peer: agent?.peerId ?? '', trials: new Map(trials.map((trial) => [trial.peer, trial])) }
   })
   const found = await progress.all('Trying the network', asked)
@@ -169,14 +166,12 @@ function pairsOf<Host extends HostTrials>(hosts: readonly Host[]): Pair<Host>[] 
   )
 }
 
+/** Whether this direction has failed, and the other one wasn't tried. */
 function lacksWayBack({ from, to }: Pair): boolean {
   return from.trials.get(to.peer)?.result === 'failed' && !to.trials.has(from.peer)
 }
 
-/**
- * Returns the hosts that lack a passed network test, in either direction, with a host that they should have been tested with. Up to 16
- * hosts, that is every other host. Pure.
- */
+/** Returns the hosts that have passed no trial, in either direction, with one of their partners. In a small run, all hosts are partners. */
 export function untriedHosts(hosts: readonly HostTrials[]): string[] {
   if (hosts.length <= ALL_PAIRS_MAX) {
     const untried = hosts.filter((host) => hosts.some((other) => other !== host && !hasPath(host, other)))

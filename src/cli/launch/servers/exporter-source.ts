@@ -15,6 +15,7 @@ const BAD_REQUEST = 400
 const COLLECT = 'collect[]'
 /** node_exporter's answer to a `collect[]` that it doesn't have. FreeBSD's has no `diskstats`, for example. */
 const NO_COLLECTOR = /(?:disabled|missing) collector: (\w{1,64})/
+/** The warning for an exporter that sees other network interfaces than the host's. */
 const OTHER_LINKS =
   "its link is unknown, because node_exporter doesn't count the host's interfaces. If it runs in a container, give that the host's network; otherwise check its --collector.netdev flags"
 
@@ -62,23 +63,24 @@ export class ExporterSource implements Source {
       throw signal.aborted ? signal.reason : new Error(causeOf(error))
     })
 
-    const { hasRepeats, hasOtherLinks, facts, bootSeconds, atSeconds, ...all } = exporterReadingIn(
+    const { hasRepeats, hasOtherLinks, facts, bootSeconds, atSeconds, ...counters } = exporterReadingIn(
       body.toString('utf8'),
     )
     if (hasRepeats)
       throw new Error('its reply has the counters of several machines; give the URL of each node_exporter')
-    if ((all.cores ?? all.disks ?? all.links) === undefined) {
+    if ((counters.cores ?? counters.disks ?? counters.links) === undefined) {
       throw new Error(
         "its reply has no counters of node_exporter, such as node_cpu_seconds_total; check the URL's port and path",
       )
     }
-    const counted = countedOnce({ ...all, atSeconds: 0 }, facts)
+    const counted = countedOnce({ ...counters, atSeconds: 0 }, facts)
     const warnings = hasOtherLinks ? [OTHER_LINKS] : []
     if (this.#refused.length > 0)
       warnings.push(`node_exporter refuses ${COLLECT} for ${listed(this.#refused)}, so Paceline asks without that`)
     return { ...counted, atSeconds, bootId: this.#bootIdOf(bootSeconds), bytes: body.length, warnings }
   }
 
+  /** Returns an ID that only changes when the server restarts. node_exporter has none, so it is made from the time of the boot. */
   #bootIdOf(seconds: number | undefined): string | undefined {
     if (seconds === undefined) return this.#boot?.id
 
@@ -133,7 +135,7 @@ interface Answer {
   readonly body: Buffer
 }
 
-/** Rejects any status whose body is of no use. */
+/** Reads a response. It rejects any status but 200 and 400, whose body may name a refused collector. */
 function answerOf(response: IncomingMessage): Promise<Answer> {
   const { statusCode: status = 0 } = response
   const chunks: Buffer[] = []

@@ -1,4 +1,7 @@
-/** Turns the replies of one server into rows and gaps. */
+/**
+ * Turns the replies of one server into rows and gaps. A reply has the server's counters, and a row what they have counted between two
+ * replies. A gap is a time without rows. It is reported again as it grows, always with the same start.
+ */
 
 import { checkedSample, REASON_CHARS_MAX } from '../../../results/folder/servers/records.ts'
 import type { ServerRecord } from '../../../results/mod.ts'
@@ -12,7 +15,7 @@ const REPLY_MS = 3000
 /** For the first reply, and for the one after a slow or missing reply. */
 const SLOW_REPLY_MS = 10_000
 export const LOGIN_MS = 60_000
-/** After the first failure in a row, the next reading isn't delayed. After each further one, the pause grows by this. */
+/** After a first failure, the next reading isn't delayed. After each further one, the pause grows by this. */
 const PAUSE_MS = 1000
 const PAUSES_MAX = 10
 
@@ -21,13 +24,13 @@ const GRACE_MS = 100
 /** By how much a server's clock may be ahead of the requests, and the share by which two clocks drift apart. */
 const CLOCK_SLACK_MS = 1000
 const CLOCK_DRIFT = 0.001
-/** Linux counts the time of its cores in steps of 10 ms. */
+/** The shortest row. Linux counts the time of its cores in steps of 10 ms. */
 const ROW_MS_MIN = 100
-/** A server that repeats its reply for a shorter time gets a longer row. */
+/** Counters that stand still for this long begin a gap. After a shorter time, the next row only gets longer. */
 const STANDSTILL_MS = 2500
 
 /** A reply, with the times of the request and the answer. `at`, between them, is when the server has read its counters. All are Unix ms. */
-interface Timed {
+interface TimedReply {
   readonly reply: Reply
   readonly askedAt: number
   readonly answeredAt: number
@@ -49,11 +52,14 @@ export class Server {
   readonly #samples = new SampleSeries()
   readonly #onRecord: (record: RowOrGap) => void
   readonly #closed = new AbortController()
-  /** The start of the next row. Null in a gap. */
-  #last: Timed | null = null
+  /** The reply with which the next row begins. Null before the first reply, and in a gap. */
+  #rowStart: TimedReply | null = null
   #gap: { readonly from: number; readonly reason: string } | null = null
+  /** The reading under way. */
   #reading: { readonly askedAt: number; readonly over: Promise<void> } | null = null
+  /** The last reply was slow or missing, so the next one gets `SLOW_REPLY_MS`. */
   #isSlow = false
+  /** Since the last good reading. */
   #failures = 0
   #nextTryAt = 0
 
@@ -100,16 +106,16 @@ export class Server {
       this.#failures += 1
       // A gap keeps its first reason, unless the user has to act for it to end.
       if (this.#gap === null || (error instanceof LoginError && error.outcome === 'refused')) {
-        this.#gap = { from: this.#gap?.from ?? this.#last?.at ?? begunAt, reason: reasonOf(error) }
+        this.#gap = { from: this.#gap?.from ?? this.#rowStart?.at ?? begunAt, reason: reasonOf(error) }
       }
-      this.#last = null
+      this.#rowStart = null
       this.#tellGap(Date.now())
     } finally {
       this.#reading = null
     }
   }
 
-  async #ask(loginMs: number, replyMs: number): Promise<Timed> {
+  async #ask(loginMs: number, replyMs: number): Promise<TimedReply> {
     await this.#within(loginMs, (signal) => this.#source.connect(signal))
     const askedAt = Date.now()
     const reply = await this.#within(replyMs, (signal) => this.#source.read(signal))
@@ -119,6 +125,7 @@ export class Server {
     return { reply, askedAt, answeredAt, at: Math.round((askedAt + answeredAt) / 2) }
   }
 
+  /** Runs `work` with a signal that fires after `ms` and the grace, or on `close`. */
   async #within<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const stop = new AbortController()
     const onClosed = (): void => stop.abort(this.#closed.signal.reason)
@@ -138,9 +145,10 @@ export class Server {
     }
   }
 
-  /** Throws if the reply can't be used. */
-  #take(timed: Timed): void {
-    const [last, { bootId }] = [this.#last, timed.reply]
+  /** Makes a row from a reply. The first reply after a gap or a restart only ends that gap. Throws if the reply can't be used. */
+  #take(timed: TimedReply): void {
+    const last = this.#rowStart
+    const { bootId } = timed.reply
     const hasRestarted = bootId !== undefined && this.bootId !== undefined && bootId !== this.bootId
     this.bootId = bootId ?? this.bootId
     if (hasRestarted) this.#gap = { from: this.#gap?.from ?? last?.at ?? timed.askedAt, reason: 'it restarted' }
@@ -148,15 +156,15 @@ export class Server {
     if (last === null || hasRestarted) {
       this.#tellGap(timed.at)
       this.#gap = null
-      this.#last = timed
+      this.#rowStart = timed
     } else {
       this.#takeRow(last, timed)
     }
   }
 
-  #takeRow(last: Timed, timed: Timed): void {
+  #takeRow(last: TimedReply, timed: TimedReply): void {
     const ms = msBetween(last, timed)
-    // The next reading makes the row.
+    // If too little time has passed, a later reply ends the row. A negative time fails below.
     if (ms >= 0 && ms < ROW_MS_MIN) return
     if (ms >= 0 && isSame(last.reply, timed.reply)) {
       if (ms < STANDSTILL_MS) return
@@ -174,8 +182,9 @@ export class Server {
     if ((sample.cpu ?? sample.disks ?? sample.links) === undefined)
       throw new Error('its counters were reset, or have leapt')
 
+    // The row ends `ms` after its start, but never outside the time of the request.
     const at = Math.round(Math.min(Math.max(last.at + ms, timed.askedAt), timed.answeredAt))
-    this.#last = { ...timed, at }
+    this.#rowStart = { ...timed, at }
     this.#onRecord({ type: 'row', name: this.name, endedAt: at, sample })
   }
 
@@ -188,7 +197,7 @@ export class Server {
   async close(overdueMs: number): Promise<void> {
     const askedAt = this.#reading?.askedAt ?? Number.POSITIVE_INFINITY
     if (Date.now() - askedAt >= overdueMs) {
-      this.#gap ??= { from: this.#last?.at ?? askedAt, reason: "it didn't answer before the end of the run" }
+      this.#gap ??= { from: this.#rowStart?.at ?? askedAt, reason: "it didn't answer before the end of the run" }
     }
     this.#tellGap(Date.now())
     this.#closed.abort(new Error('the reading has ended'))
@@ -200,12 +209,16 @@ export class Server {
  * Returns the time between two readings. The server's own clock counts if it has gone on, because the network doesn't blur it. Throws if it
  * is far ahead of the requests: the row might have the work of a longer time, and show it as a spike.
  */
-function msBetween(before: Timed, after: Timed): number {
-  const own = 1000 * ((after.reply.atSeconds ?? Number.NaN) - (before.reply.atSeconds ?? Number.NaN))
-  if (own > (after.answeredAt - before.askedAt) * (1 + CLOCK_DRIFT) + CLOCK_SLACK_MS) {
+function msBetween(before: TimedReply, after: TimedReply): number {
+  // NaN if a reply has no time. Both comparisons are then false.
+  const serverMs = 1000 * ((after.reply.atSeconds ?? Number.NaN) - (before.reply.atSeconds ?? Number.NaN))
+  const longestMs = after.answeredAt - before.askedAt
+  const shortestMs = after.askedAt - before.answeredAt
+  if (serverMs > longestMs * (1 + CLOCK_DRIFT) + CLOCK_SLACK_MS) {
     throw new Error("its clock or this machine's was set, or a cache has answered")
   }
-  return own > 0 && own >= (after.askedAt - before.answeredAt) / 2 ? Math.round(own) : after.at - before.at
+  const hasServerClockRun = serverMs > 0 && serverMs >= shortestMs / 2
+  return hasServerClockRun ? Math.round(serverMs) : after.at - before.at
 }
 
 /** On a machine that runs, the clock and the times of the cores go on, even if it is idle. */

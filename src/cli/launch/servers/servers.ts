@@ -1,4 +1,7 @@
-/** Reads the machines of `--servers` while a command follows a plan, and passes their rows to the result folder and the live view. */
+/**
+ * Reads the machines of `--servers` while a command follows a plan, and passes their rows to the result folder and the live view.
+ * A round reads all servers once. It comes each second, sooner at an edge (the start or end of a stage), and later if it costs too much.
+ */
 
 import type { NodeDocument } from '../../../agent/control/client-protocol.ts'
 import { ClockWatch } from '../../../agent/control/clock-watch.ts'
@@ -19,6 +22,8 @@ const EDGE_SECONDS_MIN = 0.2
 const EDGES_MAX = 8
 /** The results wait this long for the last reading. A server that hasn't answered by then has a gap. */
 const LAST_READING_MS = 1500
+/** A little less, so that the last reading surely counts as overdue when that wait ends. */
+const OVERDUE_MS = 0.9 * LAST_READING_MS
 /** The terminal names this many gaps. The page has all. */
 const NOTES_MAX = 5
 
@@ -35,21 +40,21 @@ export class Servers implements ServerReading {
   readonly #file = new ServerFile()
   #session: ServerSession | null = null
   #clock: ClockWatch | null = null
-  /** Records wait here from the start of the plan until the clocks were first compared. Null before and after that. */
-  #held: RowOrGap[] | null = null
-  #hasStarted = false
+  /** Records are dropped before the plan, then held until our clock was compared with an agent's, and passed on after that. */
+  #phase: 'before_plan' | 'holding' | 'passing' = 'before_plan'
+  readonly #held: RowOrGap[] = []
   #timer: NodeJS.Timeout | undefined
   /** When the last round began, by `performance.now()`, and the size of the file before it. */
-  #round = { at: 0, fileBytes: 0 }
+  #lastRound = { at: 0, fileBytes: 0 }
   /** What the round before it has added to the file. */
-  #roundBytes = 0
+  #previousRoundBytes = 0
   #edgesLeft = EDGES_MAX
-  #commandNews = ''
+  #lastCommandsPost = ''
   /** What the terminal was told, each by a key. */
   readonly #told = new Set<string>()
   #gapsTold = 0
   /** By server: the start of its last gap, by this clock and by the leader's. The live view knows a gap by its start. */
-  readonly #gapStarts = new Map<string, readonly [own: number, leaders: number]>()
+  readonly #gapStarts = new Map<string, { readonly own: number; readonly ofLeader: number }>()
   #finished: Promise<void> | null = null
 
   constructor(sources: readonly NamedSource[]) {
@@ -76,34 +81,34 @@ export class Servers implements ServerReading {
   }
 
   #start(compared: Promise<void>): void {
-    if (this.#hasStarted) return
-    this.#hasStarted = true
-    this.#held = []
-    void compared.then(() => this.#release())
+    if (this.#phase !== 'before_plan') return
+    this.#phase = 'holding'
+    void compared.then(() => this.#releaseHeld())
   }
 
-  #release(): void {
-    const held = this.#held ?? []
-    this.#held = null
-    for (const record of held) this.#keep(record)
+  #releaseHeld(): void {
+    if (this.#phase !== 'holding') return
+    this.#phase = 'passing'
+    for (const record of this.#held.splice(0)) this.#keep(record)
   }
 
   /** A stage begins or ends with a decision, and a load may wait for commands. A reading then keeps the work of two stages apart. */
   #isEdge(document: NodeDocument): boolean {
     if (document.type !== 'post' || document.post.topic !== 'commands') return document.type === 'decision'
 
-    const news = JSON.stringify(document.post.message)
-    const isNew = news !== this.#commandNews
-    this.#commandNews = news
+    const post = JSON.stringify(document.post.message)
+    const isNew = post !== this.#lastCommandsPost
+    this.#lastCommandsPost = post
     return isNew
   }
 
+  /** The shortest time between two rounds that their cost allows. */
   #leastSeconds(): number {
     const round = {
       servers: this.all.length,
       replyBytes: sum(this.all, ({ replyBytes }) => replyBytes),
       sshBytes: Math.max(0, ...this.#overSsh.map(({ replyBytes }) => replyBytes)),
-      fileBytes: Math.max(this.#roundBytes, this.#file.bytes - this.#round.fileBytes),
+      fileBytes: Math.max(this.#previousRoundBytes, this.#file.bytes - this.#lastRound.fileBytes),
     }
     return secondsOfRound(round, this.#file.bytesPerSecondMax)
   }
@@ -113,15 +118,16 @@ export class Servers implements ServerReading {
     clearTimeout(this.#timer)
     this.#timer = setTimeout(
       () => this.#readIfDue(seconds),
-      Math.max(0, this.#round.at + 1000 * seconds - performance.now()),
+      Math.max(0, this.#lastRound.at + 1000 * seconds - performance.now()),
     )
   }
 
-  /** The cost of a round is only known once its replies have come. */
+  /** Begins the round that was scheduled `seconds` after the last one, or delays it: the last one's cost is only known now. */
   #readIfDue(seconds: number): void {
     const least = this.#leastSeconds()
     if (least <= seconds) {
-      this.#edgesLeft = Math.min(EDGES_MAX, this.#edgesLeft + (seconds < USUAL_SECONDS ? -1 : 1))
+      const isForEdge = seconds < USUAL_SECONDS
+      this.#edgesLeft = Math.min(EDGES_MAX, this.#edgesLeft + (isForEdge ? -1 : 1))
       return this.#readAll()
     }
 
@@ -136,20 +142,21 @@ export class Servers implements ServerReading {
   }
 
   #readAll(): void {
-    this.#roundBytes = this.#file.bytes - this.#round.fileBytes
-    this.#round = { at: performance.now(), fileBytes: this.#file.bytes }
+    this.#previousRoundBytes = this.#file.bytes - this.#lastRound.fileBytes
+    this.#lastRound = { at: performance.now(), fileBytes: this.#file.bytes }
     for (const server of this.all) void server.read()
     this.#schedule(USUAL_SECONDS)
     void this.#flush()
   }
 
   #keep(record: RowOrGap): void {
-    if (!this.#hasStarted) return
-    if (this.#held !== null) return void this.#held.push(record)
+    if (this.#phase === 'before_plan') return
+    if (this.#phase === 'holding') return void this.#held.push(record)
 
     this.#file.add(record)
     if (record.type === 'gap') this.#tellGap(record.name, record.reason)
 
+    // The live view has the leader's clock.
     const ahead = this.#clock?.leaderAheadMs ?? null
     if (ahead === null) return
     const { watcher } = this.#session ?? {}
@@ -159,9 +166,9 @@ export class Servers implements ServerReading {
 
   #liveStartOf({ name, from }: { readonly name: string; readonly from: number }, ahead: number): number {
     const known = this.#gapStarts.get(name)
-    const start = known?.[0] === from ? known : ([from, from + ahead] as const)
+    const start = known?.own === from ? known : { own: from, ofLeader: from + ahead }
     this.#gapStarts.set(name, start)
-    return start[1]
+    return start.ofLeader
   }
 
   #tellGap(name: string, reason: string): void {
@@ -196,11 +203,11 @@ export class Servers implements ServerReading {
 
   async #finish(quit: AbortSignal): Promise<void> {
     clearTimeout(this.#timer)
-    if (this.#hasStarted) {
+    if (this.#phase !== 'before_plan') {
       const readings = this.all.filter(({ hasGap }) => !hasGap).map((server) => server.read())
       await atMost(LAST_READING_MS, Promise.all([...readings, this.#clock?.settled]), quit)
     }
-    this.#release()
+    this.#releaseHeld()
     await this.close()
     await this.#flush()
   }
@@ -209,7 +216,7 @@ export class Servers implements ServerReading {
   async close(): Promise<void> {
     clearTimeout(this.#timer)
     this.#clock?.close()
-    await Promise.all(this.all.map((server) => server.close(0.9 * LAST_READING_MS)))
+    await Promise.all(this.all.map((server) => server.close(OVERDUE_MS)))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,7 @@
-/** A task of srun that isn't the first: it runs its peer until the plan ends, and then hands its files to the first task's result folder. */
+/**
+ * Under srun, each node runs this command as one task. The first task submits the plan and writes the result folder. This file is for the
+ * other tasks: each runs its peer until the plan ends, and then copies its files into that folder.
+ */
 
 import { cp, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -38,6 +41,9 @@ export interface TaskRun extends Launch {
   readonly tasks: Omit<Tasks, 'secret'>
 }
 
+/** `stopped`: a signal to this task has ended the peer. */
+type PeerEnd = { readonly is: 'ended' | 'stopped' } | { readonly is: 'failed'; readonly failure: PeerFailure }
+
 /** What this task's agent has left on its node. */
 interface OwnResults {
   readonly peers: LocalPeers
@@ -55,21 +61,22 @@ export async function runOtherTask(run: TaskRun): Promise<{ readonly exit: numbe
   const secret = await waitForKey(command.secretFile)
   const peers = new LocalPeers({ runId, names: [peer.name], plan, command, task: peer })
   const stop = takeStop()
-  const ended = await runPeer(peers, run, stop)
+  const peerEnd = await runPeer(peers, run, stop)
 
-  // Tasks on other nodes may still write there. The last one removes the rest.
+  // Each task removes the run's own folders on the storage. Other tasks may still write there, and the last one removes the rest.
   const aftermath = newAftermath()
   const left = await removeOwnFolders(tasks.ownFolders, aftermath, false)
   sayAftermath(aftermath)
 
   const [folder] = await peers.resultsOf(peer.name)
-  if (typeof ended === 'object' || folder === undefined) {
+  if (peerEnd.is === 'failed' || folder === undefined) {
     await peers.removeScratch()
-    if (typeof ended === 'object') throw new PacelineError('PEER_NOT_STARTED', ended.words, ended)
+    if (peerEnd.is === 'failed') throw new PacelineError('PEER_NOT_STARTED', peerEnd.failure.message, peerEnd.failure)
     say(`${peer.name} took part in no plan. The task on the first node says why, unless that node has died`)
     return { exit: TASK_FAILED, isFirstLost: true }
   }
 
+  // If anything below throws, the files stay.
   let keepsFiles = true
   await using scratch = new AsyncDisposableStack()
   scratch.defer(async () => {
@@ -81,17 +88,17 @@ export async function runOtherTask(run: TaskRun): Promise<{ readonly exit: numbe
   await shareRemoval({ ...tasks, secret }, { end, left: Promise.resolve(left), aftermath, quit: stop.orderly })
 
   const remaining = firstRemaining(peer.all, end)
-  const isWriter = end.status === 'completed' && remaining === peer.name
+  const writesResults = end.status === 'completed' && remaining === peer.name
   let dir = await folderOfSamePlan(command.out, folder)
-  if (isWriter) {
+  if (writesResults) {
     dir ??= await newFolder(path.resolve(command.out, path.basename(folder)))
     await cp(folder, dir, { recursive: true })
     run.tell(await settle({ ...end, results: { dir, isWhole: true } }, { aftermath }), runId, command)
   }
 
-  const handed = await handOver({ peers, folder, end, wasStopped: ended === 'stopped' }, dir, peer, stop)
+  const handed = await handOver({ peers, folder, end, wasStopped: peerEnd.is === 'stopped' }, dir, peer, stop)
   keepsFiles = handed.keeps
-  return { exit: isWriter ? end.exit : handed.exit, isFirstLost: remaining !== peer.all[0] }
+  return { exit: writesResults ? end.exit : handed.exit, isFirstLost: remaining !== peer.all[0] }
 }
 
 /** Returns the run's key as soon as the first task has written it. The file is removed when the plan starts. */
@@ -104,11 +111,7 @@ async function waitForKey(file: string): Promise<Uint8Array> {
 }
 
 /** Runs the peer until it has ended or failed, until a signal, or until it has waited in vain for a plan. Then it stops the peer. */
-async function runPeer(
-  peers: LocalPeers,
-  { plan, peer }: TaskRun,
-  stop: Stop,
-): Promise<'ended' | 'stopped' | PeerFailure> {
+async function runPeer(peers: LocalPeers, { plan, peer }: TaskRun, stop: Stop): Promise<PeerEnd> {
   await peers.start()
   const unused = peers.untilUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS)
   const first = await untilAborted(stop.orderly, Promise.race([peers.firstFailure, peers.ended, unused]))
@@ -118,7 +121,8 @@ async function runPeer(
     await atMost(abortWaitMs(peer.all.length), peers.ended, stop.atOnce)
   }
   await peers.stop()
-  return first === 'late' ? 'stopped' : (first ?? 'ended')
+  if (first === 'late') return { is: 'stopped' }
+  return first === undefined ? { is: 'ended' } : { is: 'failed', failure: first }
 }
 
 /**
@@ -132,22 +136,24 @@ async function handOver(
   stop: Stop,
 ): Promise<{ readonly exit: number; readonly keeps: boolean }> {
   const { status, unilateral } = end.summary ?? end
-  const own = await agreedIn(folder).catch(() => 0)
-  if (dir === null) return { exit: endOfOtherTask({ status, unilateral, own, first: 0 }).exit, keeps: true }
+  const ownDecisions = await agreedIn(folder).catch(() => 0)
+  if (dir === null)
+    return { exit: endOfOtherTask({ status, unilateral, own: ownDecisions, first: 0 }).exit, keeps: true }
 
   const hasLogs = await copyOwnFilesOf(peers, name, { ...end, results: end.results && { ...end.results, dir } })
 
-  // Without a sign of an end, the others may go on without this agent for hours.
+  // Only after an abort is the first task's folder worth a wait. Otherwise the plan may go on without this agent for hours.
   const isAborted = wasStopped || status === 'aborted' || (await hasAbort(dir))
   const waitMs = isAborted && status !== 'completed' ? stopPatienceMs(all.length) : 0
   const isComplete = await untilComplete(dir, waitMs, stop.atOnce)
 
-  const first = await agreedIn(dir).catch(() => 0)
-  const isLate = status !== 'completed' && (first < own || mayHaveLateWork(end, name))
-  if (isLate && isComplete) await copyLateWork(folder, dir, name)
+  const firstDecisions = await agreedIn(dir).catch(() => 0)
+  const hasLateWork = status !== 'completed' && (firstDecisions < ownDecisions || mayHaveLateWork(end, name))
+  if (hasLateWork && isComplete) await copyLateWork(folder, dir, name)
 
-  const { exit, keeps } = endOfOtherTask({ status, unilateral, own, first })
-  return { exit, keeps: keeps || !hasLogs || (isLate && isAborted && !isComplete) }
+  const { exit, keeps } = endOfOtherTask({ status, unilateral, own: ownDecisions, first: firstDecisions })
+  const isLateWorkUncopied = hasLateWork && isAborted && !isComplete
+  return { exit, keeps: keeps || !hasLogs || isLateWorkUncopied }
 }
 
 /** Whether this task's agent has ended without a decision that has its final report. */

@@ -16,14 +16,16 @@ import type { Caller } from '../flow.ts'
 import type { SlurmTask } from '../local/local-peers.ts'
 import { runOnLocalPeers } from '../local/run-local.ts'
 import { multiaddrOf } from '../remote/host.ts'
-import { JOINED_HOSTS, planHosts, readHostList } from '../remote/host-list.ts'
+import { JOINED_HOSTS, readHostList } from '../remote/host-list.ts'
+import { planHosts } from '../remote/plan-hosts.ts'
 import { inCache, writePrivate } from '../remote/run-state.ts'
 import { askAboutJob, askWhyEnded } from './ask.ts'
-import { type Job, timeNotice } from './job.ts'
+import type { Job } from './job.ts'
 import { type Removal, shareRemoval, type Tasks } from './other-nodes.ts'
 import { runOtherTask, type TaskRun } from './other-task.ts'
 import { endIfOrphaned, forbidRequeue } from './slurm.ts'
 import { useCpusOfJob } from './task-cpus.ts'
+import { timeNotice } from './time-limit.ts'
 
 /**
  * Does the part of one srun task in `srun paceline run`: starts this node's peer, and returns the task's exit code. No launcher reaches the

@@ -1,4 +1,10 @@
-/** The nodes of a Slurm job: the one that this command runs in, or a new one. Each script is a job step. */
+/**
+ * The nodes of a Slurm job as hosts. Each script is a job step. The job is one of these:
+ *
+ * - the user's own, in which this command runs (SLURM_JOB_ID). It is never ended here.
+ * - a new one, which `acquire` gets with salloc, and `release` gives back.
+ * - that of an earlier command, which `find` looks up for `--attach`. `release` only ends it if Paceline has asked for it.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,8 +18,9 @@ import { say } from '../../terminal/say.ts'
 import type { Host, Script } from '../remote/host.ts'
 import { type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
 import { ask, askAboutJob, askNodesUp, askWhyEnded, FORGOTTEN } from './ask.ts'
-import { hasEnded, type Job, minutesToAsk, timeNotice } from './job.ts'
+import { hasEnded, type Job } from './job.ts'
 import { SlurmNode, STATE_ON } from './slurm-node.ts'
+import { minutesToAsk, timeNotice } from './time-limit.ts'
 
 /** Time for salloc to give its job back. */
 const RELEASE_MS = 5000
@@ -66,7 +73,7 @@ export interface SlurmOptions {
   /** Null: all nodes of the job that this command runs in, else `usualNodes`. */
   readonly nodes: number | null
   readonly usualNodes: number
-  /** For this number of nodes. */
+  /** How long the plan takes with this number of nodes. */
   readonly time: (nodes: number) => TimeNeeded
   /** The job of an earlier command. */
   readonly job: string | null
@@ -74,9 +81,9 @@ export interface SlurmOptions {
   readonly isCleanup?: boolean
 }
 
-/** Gets the hosts of a run from Slurm: the nodes of the job that this command runs in, or of a new job, which it gives back at the end. */
 export class SlurmLauncher implements Launcher {
   readonly #options: SlurmOptions
+  /** The job's ID. Null until a job is granted or found. */
   #job: string | null
   #nodes: Job['nodes'] = new Map()
   /** Holds the job that this command has asked for. Null in a job of the user. */
@@ -104,11 +111,14 @@ export class SlurmLauncher implements Launcher {
   async acquire(): Promise<readonly string[]> {
     const { nodes: wanted, usualNodes, time, isCleanup } = this.#options
     const { SLURM_JOB_ID } = process.env
-    const up = isCleanup && !SLURM_JOB_ID ? await askNodesUp() : null
-    this.#job = SLURM_JOB_ID || (await this.#allocate(Math.min(wanted ?? usualNodes, up ?? Number.POSITIVE_INFINITY)))
-    const job = await this.#look()
+    const nodesUp = isCleanup && !SLURM_JOB_ID ? await askNodesUp() : null
+    const nodesToAsk = Math.min(wanted ?? usualNodes, nodesUp ?? Number.POSITIVE_INFINITY)
+    this.#job = SLURM_JOB_ID || (await this.#allocate(nodesToAsk))
+
+    const job = await this.#refreshJob()
     const nodes = [...this.#nodes.keys()]
-    if (job === null || nodes.length < (isCleanup ? 1 : (wanted ?? 1))) {
+    const nodesMin = isCleanup ? 1 : (wanted ?? 1)
+    if (job === null || nodes.length < nodesMin) {
       const has =
         nodes.length === 0 ? 'is not running' : `has only ${nodes.length} of the ${wanted} nodes that you asked for`
       const text = `Slurm job ${this.#job} ${has}. Without SLURM_JOB_ID, Paceline asks for a new job`
@@ -116,16 +126,18 @@ export class SlurmLauncher implements Launcher {
     }
     const notice = timeNotice(job, time(wanted ?? nodes.length))
     if (notice !== null) say(notice)
-    const batch = await forbidRequeue(job)
-    const other = nodes.findLast((node) => node !== batch)
-    if (batch !== null && other !== undefined) {
-      this.#orphanWatch = (await this.connect(other)).start(END_ORPHAN, [job.id, batch])
+
+    const batchNode = await forbidRequeue(job)
+    const otherNode = nodes.findLast((node) => node !== batchNode)
+    if (batchNode !== null && otherNode !== undefined) {
+      this.#orphanWatch = (await this.connect(otherNode)).start(END_ORPHAN, [job.id, batchNode])
     }
     return nodes.slice(0, wanted ?? undefined)
   }
 
   /** Asks Slurm for a new job, and returns its ID once it runs. */
   async #allocate(nodes: number): Promise<string> {
+    // This only throws a clear error if salloc isn't installed.
     await runClient('salloc', ['--version'])
     const { SALLOC_TIMELIMIT, SALLOC_PARTITION = '' } = process.env
     const partitions = await ask('scontrol', '-a', '-o', 'show', 'partition').catch(() => '')
@@ -134,6 +146,7 @@ export class SlurmLauncher implements Launcher {
       ? null
       : minutesToAsk(this.#options.time(nodes), partitions, SALLOC_PARTITION, config)
     if (this.#isReleased) throw new PacelineError('SLURM_FAILED', 'The run was cancelled before it had a job')
+
     say(`Asking Slurm for ${plural(nodes, 'node')}${minutes === null ? '' : ` for ${plural(minutes, 'minute')}`}`)
     const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']
     if (minutes !== null) flags.push(`--time=${minutes}`)
@@ -142,6 +155,8 @@ export class SlurmLauncher implements Launcher {
       detached: true,
     })
     this.#salloc = salloc
+
+    // The user sees at once why the job waits. Other messages are kept, in case Slurm refuses it.
     const errors: string[] = []
     createInterface(salloc.stderr).on('line', (line) => {
       const queued = /job (\d+) queued/.exec(line)?.[1]
@@ -170,7 +185,7 @@ export class SlurmLauncher implements Launcher {
   }
 
   /** Asks Slurm about the job, and remembers its nodes. Null if the job has ended. */
-  async #look(): Promise<Job | null> {
+  async #refreshJob(): Promise<Job | null> {
     const job = this.#job === null ? null : await askAboutJob(this.#job)
     if (job === null || hasEnded(job)) return null
     this.#job = job.id
@@ -181,7 +196,8 @@ export class SlurmLauncher implements Launcher {
   async find(): Promise<readonly string[]> {
     this.#isAttached = true
     this.#job ??= (await this.#ownJobs())[0] ?? (await this.#jobWithSteps())
-    await this.#look()
+    await this.#refreshJob()
+    // After the job's end, this machine may still see the peers' files in a shared home.
     return this.#nodes.size > 0 ? [...this.#nodes.keys()] : ['localhost']
   }
 

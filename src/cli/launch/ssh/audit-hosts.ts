@@ -14,45 +14,45 @@ import { readEnvironment, type Variables } from '../../session/env-file.ts'
 import { say } from '../../terminal/say.ts'
 import { checkHost, type ReadyHost } from '../remote/check-hosts.ts'
 import { type Host, printedBy, watchScript, whyFailed } from '../remote/host.ts'
-import { destinationOf, planHosts } from '../remote/host-list.ts'
+import { destinationOf } from '../remote/host-list.ts'
 import { installOn, programWords } from '../remote/install.ts'
 import type { Launcher } from '../remote/launcher.ts'
+import { planHosts } from '../remote/plan-hosts.ts'
 import { listedHosts } from './maker.ts'
 import { sshLauncher, USUAL_SSH } from './ssh.ts'
 
-/** One line on standard input, because it may have credentials. */
+/** What a host gets for one audit. It comes as a line on standard input, because it may have credentials. */
 const lineSchema = z.object({ environment: z.record(z.string(), z.string()), request: z.unknown() })
 const failureSchema = z.object({ error: z.object({ message: z.string() }) })
 
-/** Port 0 is never taken. */
+/** An audit needs nothing of a host but the program. Port 0 passes the check of the port, because it is never taken. */
 const NEEDS = { port: 0, agents: 1, usesFio: false, folders: () => [], mountsOf: () => [], writtenBy: () => [] }
 
 /**
- * The host of each agent that has one among `targets`: the one that it is named after, that has its host name, or that a run with this
- * list would give it. Throws `BAD_HOSTS` if one of several hosts is no agent's.
+ * Finds the host of each agent among `targets`. The match is sure if a target has the name of the agent, or of its host in `hostNames`.
+ * Otherwise it is the host that a run with this list would give the agent. Throws `BAD_HOSTS` if one of several hosts is no agent's.
  */
 export function hostsOfAgents(
   targets: readonly string[],
   { wanted }: Pick<Plan, 'wanted'>,
   hostNames: ReadonlyMap<string, string | undefined>,
 ): Map<string, OwnHost> {
-  const planned = planHosts(
-    targets,
-    wanted.kind === 'names' && targets.length >= wanted.names.length ? wanted.names : [],
-  )
+  const fitsNames = wanted.kind === 'names' && targets.length >= wanted.names.length
+  const planned = planHosts(targets, fitsNames ? wanted.names : [])
   const byHost = Map.groupBy(targets, (target) => destinationOf(target).host)
-  const named = (name = '') => {
+  const targetNamed = (name = '') => {
     // Hosts that only differ in their port have no name of their own.
     const same = byHost.get(name) ?? []
     return same.length === 1 ? same[0] : undefined
   }
-  const found = new Map(
-    [...hostNames].flatMap(([writer, hostName]) => {
-      const sure = named(writer) ?? named(hostName)
-      const target = sure ?? planned.find(({ name }) => name === writer)?.target
-      return target === undefined ? [] : [[writer, { target, isSure: sure !== undefined }] as const]
-    }),
-  )
+
+  const found = new Map<string, OwnHost>()
+  for (const [agent, hostName] of hostNames) {
+    const sure = targetNamed(agent) ?? targetNamed(hostName)
+    const target = sure ?? planned.find(({ name }) => name === agent)?.target
+    if (target !== undefined) found.set(agent, { target, isSure: sure !== undefined })
+  }
+
   const strangers = planned
     .map(({ target }) => target)
     .filter((target) => !found.values().some((own) => own.target === target))
@@ -61,10 +61,7 @@ export function hostsOfAgents(
   throw inputError('BAD_HOSTS', `No agent of this run is known to have run on ${listed(strangers)}. ${advice}`)
 }
 
-/**
- * Returns what runs the audits of `paceline verify --hosts` over SSH, with each agent of the past run assigned to its host. It connects to
- * no host yet.
- */
+/** Assigns each agent of the past run to its host, and returns what runs the audits there. It connects to no host yet. */
 export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run: PastRun): Promise<HostAudits> {
   const targets = (await listedHosts(command)) ?? []
   const own = hostsOfAgents(targets, plan, hostNamesOf(run))
@@ -85,11 +82,9 @@ interface Access {
   readonly storage: readonly string[]
 }
 
-/**
- * Sends audit requests to hosts over SSH, one at a time for each host, and returns their answers. It first copies the program to a host
- * that lacks it.
- */
+/** Sends audit requests to hosts over SSH, one at a time for each host. It first copies the program to a host that lacks it. */
 export class HostAudits implements AuditHosts {
+  /** The host of each agent, and the one that reads for agents without a host. */
   readonly own: ReadonlyMap<string, OwnHost>
   readonly other: string
   readonly #access: Access
@@ -138,10 +133,7 @@ async function askOn(ready: ReadyHost, line: string): Promise<unknown> {
   throw new Error(failureSchema.safeParse(document).data?.error.message ?? whyFailed(end))
 }
 
-/**
- * Does the host's side of `paceline verify --hosts`: reads one audit request from standard input, performs it, and returns the answer. It
- * gives up when its standard input closes, so that it doesn't outlive the command that asked.
- */
+/** On the host: answers one audit request from standard input. It gives up when that input closes, so that it doesn't outlive its caller. */
 export async function auditForCaller(): Promise<object> {
   const lines = createInterface(process.stdin)[Symbol.asyncIterator]()
   const { data } = lineSchema.safeParse(jsonIn((await lines.next()).value ?? ''))

@@ -1,4 +1,8 @@
-/** One SSH connection that scripts and tunnels share: a ControlMaster that Paceline has opened, or the user's own. */
+/**
+ * One SSH connection that scripts and tunnels share: a ControlMaster that Paceline has opened, or the user's own.
+ * The shell function `unattended` (unattended.ts) keeps a login from asking for passwords. It sets `$batch` to flags for ssh, and `$helpers`
+ * to a temporary folder with its scripts, which also gets the reason for a refusal.
+ */
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -24,10 +28,10 @@ const LOGIN_POLL_MS = 10
 /** After a failed login, its last messages get this long. A daemon that a ProxyCommand has started may keep their pipe open. */
 const MESSAGES_MS = 2000
 
-/** The login has set up the user's forwardings. */
+/** Leaves out the forwardings of the user's configuration, because the login has set them up. */
 const ONLY_A_SESSION = sshOptions({ ClearAllForwardings: 'yes' })
 
-/** A session that the master doesn't take would log in by itself, past the pacing and after a refusal. */
+/** Makes a session fail if the master doesn't take it. It would otherwise log in by itself, past the pacing and after a refusal. */
 const NO_LOGIN = sshOptions({ ProxyCommand: 'false', ProxyUseFdpass: 'no' })
 
 /** A socket's path may have about 100 characters, and ssh gives a meaning to some. */
@@ -36,10 +40,7 @@ const FIT_FOR_SOCKETS = /^[\w./-]{1,60}$/
 /** How long a master waits for the watcher of a killed command. */
 const OUTLIVE_SECONDS = 60
 
-/**
- * `$1`: the folder of the socket, others: arguments of ssh. Prints the folder of the helpers, and becomes the master once a line has
- * arrived. The keeper knows this process by then, so it can't be left behind.
- */
+/** `$1`: the folder of the socket, others: arguments of ssh. `Connection.open` describes its steps. */
 const BECOME_MASTER = `
 folder=$1; shift
 unattended "$folder" && (echo "$helpers") && read -r _ || { rm -rf "$folder" "$helpers"; exit 1; }
@@ -48,7 +49,7 @@ exec ssh $batch "$@" < /dev/null > /dev/null
 
 /**
  * `$1`: the prefix of our masters' folders, `$2`: the user's socket or "none", others: arguments of ssh. Only logs in if no master
- * takes the session, and ends our masters. Anybody could have made a folder with that prefix.
+ * takes the session. It removes our masters' folders, which ends them. It skips folders of other users, who could use the same prefix.
  */
 const LAST_SESSION = `
 prefix=$1 usual=$2 has_run=; shift 2
@@ -75,10 +76,7 @@ export function newSocketPrefix(): string {
   return path.join(temp, `pl-ssh-${randomBytes(4).toString('hex')}`)
 }
 
-/**
- * Returns an ssh command line, up to the remote command, that still works after this process has ended. It uses a ControlMaster connection
- * that is still open, and only logs in again if there is none.
- */
+/** Returns an ssh command line, up to the remote command, that still works after this process has ended. It runs `LAST_SESSION`. */
 export function lastSession(route: Route, socketPrefix: string, flags: readonly string[]): string[] {
   const words = sshWords(route, [...ONLY_A_SESSION, ...flags])
   return [
@@ -92,15 +90,15 @@ export function lastSession(route: Route, socketPrefix: string, flags: readonly 
   ]
 }
 
-/** Holds one SSH ControlMaster connection to a host, Paceline's own or the user's, and starts sessions and port forwardings on it. */
 export class Connection {
   /** It is the user's, so it stays open. */
   readonly isBorrowed: boolean
+  /** It has ended because the user's master was silent for `SILENCE_MS`. */
   hasStalled = false
   readonly #route: Route
   readonly #socket: string
   readonly #ended = new AbortController()
-  #silence: NodeJS.Timeout | undefined
+  #silenceTimer: NodeJS.Timeout | undefined
   /** Our own master. */
   #master: KeptProgram | null = null
   /** By the port on the host. */
@@ -120,8 +118,12 @@ export class Connection {
   }
 
   /**
-   * Logs in once, or throws a LoginError. Nothing runs on the host for it: that would stay there if the network fails. So ssh doesn't
-   * read our input, and the keeper ends it once we are gone.
+   * Logs in once, or throws a LoginError. The master runs no command (-N), because that would stay on the host if the network fails. So it
+   * doesn't end with our input, and the keeper (remote/keeper.ts) must end it if this process is killed. The steps:
+   *
+   * 1. `BECOME_MASTER` prints the folder of its helpers, and waits.
+   * 2. We register it with the keeper, and answer with a line. The script then becomes ssh.
+   * 3. The socket appears once ssh has logged in. If the connection ends first, the login has failed or was cancelled.
    */
   static async open(route: Route, socketPrefix: string, cancelled: AbortSignal): Promise<Connection> {
     cancelled.throwIfAborted()
@@ -133,29 +135,29 @@ export class Connection {
     const child = spawn('sh', ['-c', script, 'sh', folder, ...words], { stdio: 'pipe', detached: true })
     const closed = new Promise((resolve) => child.once('close', resolve))
 
-    let said = ''
+    let stderr = ''
     let refusal = ''
-    let helpers = ''
+    let helpersFolder = ''
     const end = (): void => connection.end()
     child.once('exit', end).once('error', ({ message }) => {
-      said += message
+      stderr += message
       end()
     })
     child.stdin.on('error', () => {})
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      said += text
+      stderr += text
     })
     createInterface(child.stdout).once('line', (line) => {
       if (connection.ended.aborted || child.pid === undefined) return
-      helpers = line
-      connection.#master = new KeptProgram(child.pid, [folder, helpers].filter(Boolean))
+      helpersFolder = line
+      connection.#master = new KeptProgram(child.pid, [folder, helpersFolder].filter(Boolean))
       child.stdin.end('\n')
     })
 
     cancelled.addEventListener('abort', end)
     connection.ended.addEventListener('abort', () => {
       cancelled.removeEventListener('abort', end)
-      if (helpers !== '') refusal = orElse(() => readFileSync(path.join(helpers, REFUSAL_FILE), 'utf8'), '')
+      if (helpersFolder !== '') refusal = orElse(() => readFileSync(path.join(helpersFolder, REFUSAL_FILE), 'utf8'), '')
       // The ssh of a jump host may still be logging in, so the whole process group ends before the helpers go.
       connection.#master?.end()
       child.stdin.end()
@@ -166,7 +168,7 @@ export class Connection {
     if (connection.ended.aborted) {
       await atMost(MESSAGES_MS, closed)
       child.stderr.destroy()
-      throw new LoginError(route, said + refusal)
+      throw new LoginError(route, stderr + refusal)
     }
 
     child.stderr.removeAllListeners('data').resume()
@@ -180,15 +182,12 @@ export class Connection {
 
   /** Starts a client of the master. It has a session of its own, so Ctrl-C doesn't reach it. */
   spawn(flags: readonly string[], command: readonly string[]): ChildProcessWithoutNullStreams {
-    if (this.isBorrowed) this.#silence ??= setTimeout(() => this.#stall(), SILENCE_MS).unref()
+    if (this.isBorrowed) this.#silenceTimer ??= setTimeout(() => this.#stall(), SILENCE_MS).unref()
     const words = sshWords(this.#route, ['-S', this.#socket, ...NO_LOGIN, ...ONLY_A_SESSION, ...flags])
     return spawn('ssh', [...words, ...command], { stdio: 'pipe', detached: true })
   }
 
-  /**
-   * A socket on this machine that leads to a port of the host, and needs no process. Null if the master doesn't open one. The user's
-   * master isn't asked, because it would keep the socket after the run.
-   */
+  /** Returns a local socket that leads to a port of the host, or null. The user's master isn't asked: it would keep the socket after the run. */
   async forward(port: number): Promise<string | null> {
     if (this.isBorrowed) return null
     return await this.#forwards.getOrInsertComputed(port, () => this.#askToForward(port))
@@ -209,8 +208,8 @@ export class Connection {
 
   /** Stops the timer that takes a silent connection for broken. Call this whenever the host has answered. */
   heard(): void {
-    clearTimeout(this.#silence)
-    this.#silence = undefined
+    clearTimeout(this.#silenceTimer)
+    this.#silenceTimer = undefined
   }
 
   #stall(): void {
@@ -219,7 +218,7 @@ export class Connection {
   }
 
   end(): void {
-    clearTimeout(this.#silence)
+    clearTimeout(this.#silenceTimer)
     this.#ended.abort(new Error('the SSH connection is silent or has ended'))
   }
 }

@@ -14,7 +14,7 @@ import type { Connection } from './connection.ts'
 /** Exit code of ssh if the connection failed. */
 export const SSH_FAILED = 255
 
-/** Some callers never read the output, which then only has the greeting of a login shell. */
+/** This much output may stay unread without blocking. Some callers never read it, and a login shell may print a greeting. */
 const UNREAD_BYTES = 1024 ** 2
 
 /** Only the last lines of errors say why a session ended. */
@@ -34,18 +34,16 @@ export interface Tried {
   readonly stderr: string
 }
 
-/**
- * Runs a script or a tunnel on an SSH host, and looks like a child process to its caller. It keeps the input until the host answers, so
- * that it can try again on another connection.
- */
 export class Session extends EventEmitter implements Script {
   readonly stdin = new PassThrough()
   readonly stdout = new PassThrough({ highWaterMark: UNREAD_BYTES })
   readonly stderr = new PassThrough()
   exitCode: number | null = null
   readonly #killed = new AbortController()
-  /** The input so far. Null once the host has answered, because no try follows that. */
-  #sent: Buffer[] | null = []
+  /** The host has sent output. No further try follows that. */
+  #hasAnswer = false
+  /** The input so far, for the next try. It is only kept until the host answers. */
+  readonly #keptInput: Buffer[] = []
 
   /** `work` makes the tries and returns the last one. If it throws, the session ends like a failed connection. */
   constructor(work: (session: Session) => Promise<Tried>) {
@@ -57,13 +55,14 @@ export class Session extends EventEmitter implements Script {
   }
 
   get hasAnswer(): boolean {
-    return this.#sent === null
+    return this.#hasAnswer
   }
 
   kill(): void {
     this.#killed.abort(new Error('the session was ended'))
   }
 
+  /** Makes one try: runs a client of the connection's master to its end. */
   async tryOn(connection: Connection, { flags, command, printed }: Request): Promise<Tried> {
     this.#killed.signal.throwIfAborted()
     if (connection.ended.aborted) return { outcome: 'gone', code: SSH_FAILED, stderr: '' }
@@ -79,7 +78,8 @@ export class Session extends EventEmitter implements Script {
         Promise.all([once(client, 'exit'), lastTextOf(client.stderr), output]),
       )
       connection.heard()
-      return { outcome: code === SSH_FAILED && !this.hasAnswer ? outcomeOf(stderr) : 'ended', code, stderr }
+      const mayNotHaveRun = code === SSH_FAILED && !this.hasAnswer
+      return { outcome: mayNotHaveRun ? outcomeOf(stderr) : 'ended', code, stderr }
     } finally {
       stopFeeding()
       client.kill()
@@ -112,11 +112,13 @@ export class Session extends EventEmitter implements Script {
     return { outcome: connection.ended.aborted ? 'gone' : 'denied', code: SSH_FAILED, stderr: '' }
   }
 
-  /** Returns a function that stops it. */
+  /** Writes the kept input to a try, and then all that follows. Returns a function that stops this. */
   #feed(stdin: Writable): () => void {
-    const keep = (chunk: Buffer): void => void this.#sent?.push(chunk)
+    const keep = (chunk: Buffer): void => {
+      if (!this.#hasAnswer) this.#keptInput.push(chunk)
+    }
     stdin.on('error', () => {})
-    for (const chunk of this.#sent ?? []) stdin.write(chunk)
+    for (const chunk of this.#keptInput) stdin.write(chunk)
     this.stdin.on('data', keep).pipe(stdin)
     return () => this.stdin.unpipe(stdin).pause().off('data', keep)
   }
@@ -125,7 +127,8 @@ export class Session extends EventEmitter implements Script {
     for await (const chunk of output) {
       signal.throwIfAborted()
       connection.heard()
-      this.#sent = null
+      this.#hasAnswer = true
+      this.#keptInput.length = 0
       if (!this.stdout.write(chunk)) await once(this.stdout, 'drain', { signal })
     }
   }

@@ -15,7 +15,7 @@ import { type Request, Session, SSH_FAILED, type Tried } from './session.ts'
 
 export const USUAL_SSH: SshSettings = { user: null, keyFile: null, knownHosts: null }
 
-/** The login is done by then, and no scheduler stands between. */
+/** The limit for a check of the host. It is short, because the login is done by then, and no scheduler stands between. */
 const CHECK_MS = 30_000
 /** After a failed login, the next one waits this long. */
 const LOGIN_PAUSE_MS = 1000
@@ -28,10 +28,7 @@ const FULL_TRIES = 20
 const FULL_PAUSE_MS = 250
 const NO_SESSION = 'sshd opens no further session; close other sessions, or raise MaxSessions in its sshd_config'
 
-/**
- * Returns the launcher for a fixed list of SSH hosts. `targets`: names, addresses or aliases of the SSH configuration, as the user wrote
- * them.
- */
+/** Returns the launcher for a fixed list of hosts. `targets`: names, addresses or aliases of the SSH configuration, as the user wrote them. */
 export function sshLauncher(targets: readonly string[], settings: SshSettings, logins = new Logins()): Launcher {
   return {
     site: { kind: 'ssh', ...settings },
@@ -45,6 +42,12 @@ export function sshLauncher(targets: readonly string[], settings: SshSettings, l
   }
 }
 
+/**
+ * Whether sshd forwards ports. A client can't tell forbidden forwarding from a closed port. So after a first denial, we wait until the port
+ * listens (`suspect`), and only a second denial means `forbidden`. Any answer through a forwarding means `allowed`.
+ */
+type Forwarding = 'unknown' | 'suspect' | 'allowed' | 'forbidden'
+
 class SshHost extends Host {
   override readonly checkMs = CHECK_MS
   readonly #socketPrefix = newSocketPrefix()
@@ -54,14 +57,15 @@ class SshHost extends Host {
   /** More than one only if sshd limits the sessions of each. */
   readonly #connections = new Set<Connection>()
   /** All who need a connection meanwhile wait for this one. */
-  #adding: Promise<Connection> | null = null
+  #addingConnection: Promise<Connection> | null = null
   #nextLoginAt = 0
-  #loginsBeforeMaster = 0
+  /** While this is above 0, we log in ourselves instead of borrowing the user's master, which has stalled. */
+  #loginsBeforeBorrowing = 0
   #listening: Promise<Output> | null = null
-  #wasFull = false
+  #hasWarnedOfFull = false
   /** A command line was given out that needs the connections after this process has ended. */
   #hasLastSession = false
-  #forwarding: 'unknown' | 'suspect' | 'allowed' | 'forbidden' = 'unknown'
+  #forwarding: Forwarding = 'unknown'
 
   private constructor(route: Route, logins: Logins) {
     super(route.target)
@@ -83,13 +87,13 @@ class SshHost extends Host {
     if (open !== undefined) return open
     if (this.#connections.size >= CONNECTIONS_MAX) throw new Error('all SSH connections are full')
 
-    this.#adding ??= this.#add().finally(() => {
-      this.#adding = null
+    this.#addingConnection ??= this.#addConnection().finally(() => {
+      this.#addingConnection = null
     })
-    return await this.#adding
+    return await this.#addingConnection
   }
 
-  async #add(): Promise<Connection> {
+  async #addConnection(): Promise<Connection> {
     const connection = this.#connections.size === 0 ? await this.#borrowOrLogIn() : await this.#logIn()
     if (this.#closed.signal.aborted) connection.end()
     connection.ended.throwIfAborted()
@@ -98,21 +102,21 @@ class SshHost extends Host {
     if (this.#hasLastSession) connection.outlive()
     connection.ended.addEventListener('abort', () => {
       this.#connections.delete(connection)
-      if (connection.hasStalled) this.#loginsBeforeMaster = LOGINS_AFTER_STALL
+      if (connection.hasStalled) this.#loginsBeforeBorrowing = LOGINS_AFTER_STALL
     })
     return connection
   }
 
   async #borrowOrLogIn(): Promise<Connection> {
     const borrowed = await Connection.borrow(this.#route)
-    if (borrowed !== null && this.#loginsBeforeMaster <= 0) return borrowed
+    if (borrowed !== null && this.#loginsBeforeBorrowing <= 0) return borrowed
 
-    this.#loginsBeforeMaster -= 1
+    this.#loginsBeforeBorrowing -= 1
     try {
       return await this.#logIn()
     } catch (error) {
       if (!(error instanceof LoginError) || error.outcome !== 'refused') throw error
-      // It is the only way in, and may recover when the network is back.
+      // The stalled master is then the only way in, and may recover when the network is back.
       if (borrowed !== null) return borrowed
       this.refusal = error
       throw error
@@ -152,6 +156,7 @@ class SshHost extends Host {
         return null
       })
       if (connection === null) {
+        // All connections are full, and no further one can be opened. A session may end meanwhile.
         full.clear()
         await sleep(FULL_PAUSE_MS)
         continue
@@ -164,8 +169,8 @@ class SshHost extends Host {
     }
 
     // A tunnel has no other way to tell why it fails.
-    if (!this.#wasFull) say(`warning: ${this.target}: ${NO_SESSION}`)
-    this.#wasFull = true
+    if (!this.#hasWarnedOfFull) say(`warning: ${this.target}: ${NO_SESSION}`)
+    this.#hasWarnedOfFull = true
     throw new Error(NO_SESSION)
   }
 
@@ -175,18 +180,15 @@ class SshHost extends Host {
 
   async reach(port: number): Promise<string> {
     return await this.tunnel((socket) => {
-      const session = new Session((own) => this.#carry(own, port))
+      const session = new Session((own) => this.#connectToPort(own, port))
       socket.pipe(session.stdin)
       session.stdout.pipe(socket)
       return session
     })
   }
 
-  /**
-   * Connects a session to a port of the host. Forwarding comes first, because it needs no process there. A client can't tell forbidden
-   * forwarding from a closed port, so only a denial after the port was seen open counts.
-   */
-  async #carry(session: Session, port: number): Promise<Tried> {
+  /** Connects a session to a port of the host: by forwarding, which needs no process there, or else through the script `BRIDGE`. */
+  async #connectToPort(session: Session, port: number): Promise<Tried> {
     while (this.#forwarding !== 'forbidden') {
       const before = this.#forwarding
       const connection = await this.#connection()

@@ -3,8 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { accessOfClaim, adviceOn, waitOf } from '../../../../src/cli/launch/kubernetes/pod-start.ts'
+import { type Pod, readPods } from '../../../../src/cli/launch/kubernetes/pod-status.ts'
 import { parsePodTemplate, readPodTemplate } from '../../../../src/cli/launch/kubernetes/pod-template.ts'
-import { type Pod, type PodOptions, podList, podNamed, readPods } from '../../../../src/cli/launch/kubernetes/pods.ts'
+import { type PodOptions, podList, podNamed } from '../../../../src/cli/launch/kubernetes/pods.ts'
 
 function podOf(text: string, flags: Partial<PodOptions> = {}) {
   const options = { agents: 1, image: null, user: null, volume: null, template: parsePodTemplate(text) }

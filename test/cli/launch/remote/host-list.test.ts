@@ -1,13 +1,8 @@
 /** Ports in lists of hosts, the lines of a hosts file, and long lists. */
 
 import { describe, expect, it } from 'vitest'
-import {
-  agentNameOf,
-  inRanges,
-  nameHosts,
-  readHostList,
-  readHostsFile,
-} from '../../../../src/cli/launch/remote/host-list.ts'
+import { agentNameOf, inRanges, nameHosts, readHostList } from '../../../../src/cli/launch/remote/host-list.ts'
+import { readHostsFile } from '../../../../src/cli/launch/remote/hosts-file.ts'
 import { sshCommand } from '../../../../src/cli/launch/ssh/route.ts'
 
 const numbered = (count: number, nameOf: (number: number) => string): string[] =>

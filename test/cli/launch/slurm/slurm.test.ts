@@ -4,16 +4,9 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import {
-  cpusOn,
-  type Job,
-  minutesToAsk,
-  nodesUpIn,
-  readJob,
-  timeNotice,
-  whyEnded,
-} from '../../../../src/cli/launch/slurm/job.ts'
+import { cpusOn, type Job, nodesUpIn, readJob, whyEnded } from '../../../../src/cli/launch/slurm/job.ts'
 import { SlurmLauncher } from '../../../../src/cli/launch/slurm/slurm.ts'
+import { minutesToAsk, timeNotice } from '../../../../src/cli/launch/slurm/time-limit.ts'
 import { parsePlan, timeNeeded } from '../../../../src/plan/mod.ts'
 
 const jobOf = (text: string, id = '7') => readJob(text, id) as Job

@@ -1,4 +1,7 @@
-/** One running helper, as the command sees it: a script on a host, to which it writes requests, and from which it reads replies. */
+/**
+ * One running helper (`paceline on-host`), as the command sees it. The command writes one request as a line of JSON. The helper replies with
+ * any number of files, each a line of JSON followed by its bytes, and then with one line that has the answer or an error.
+ */
 
 import { jsonIn } from '../../../../shared/json-in.ts'
 import { atMost } from '../../../../shared/system/at-most.ts'
@@ -10,11 +13,13 @@ import { type FileHeader, IDLE_MS, type Reply, type Request, replySchema } from 
 /** How long a helper gets to end after its input has. */
 const END_MS = 2000
 
+/** Begins the line that `START_HELPER` prints instead of a reply if the host lacks the program. */
 const MISSING = 'missing '
 
 /**
  * `$1`: this release. Runs its program as the helper. Hosts with different CPUs may share a home, so it tries each build, the newest first.
- * If none runs, it prints the folder that has runs. Without such a folder, the home may not be mounted.
+ * The exit codes 2, 126 and 127 mean that a build can't be the helper here. If none can, it prints the folder that has runs. Without such
+ * a folder, the home may not be mounted.
  */
 export const START_HELPER = `
 ${HOMES}
@@ -56,14 +61,14 @@ export class NoProgram extends NoAnswer {
   }
 }
 
-/** Between two requests, it is the `idle` script of its host. */
+/** Takes one request at a time. After a reply, it puts itself into `host.idle`, where the next request finds it. */
 export class HelperConnection {
   readonly #host: Host
   readonly #script: Script
   readonly #ended: Promise<ScriptEnd>
   readonly #output: AsyncGenerator<Buffer>
   #unread: Buffer = Buffer.alloc(0)
-  /** By the wall clock, which also counts sleep. */
+  /** The time of the last reply, by the wall clock, which also counts this machine's sleep. */
   #answeredAt = 0
 
   /** Starts a helper. */
@@ -75,7 +80,7 @@ export class HelperConnection {
     void this.#ended.then(() => this.#leaveIdle())
   }
 
-  /** False if the helper is about to end by itself. After a network failure, no word of that would arrive. */
+  /** Whether it can take another request. A helper ends after `IDLE_MS` without one, and a broken network would hide that end. */
   get isFresh(): boolean {
     return Date.now() - this.#answeredAt < IDLE_MS / 2
   }
@@ -85,7 +90,7 @@ export class HelperConnection {
     this.#leaveIdle()
     this.#script.stdin?.write(`${JSON.stringify(request)}\n`)
 
-    const replied = this.#lastReply(onFile)
+    const replied = this.#readReply(onFile)
     replied.catch(() => this.end())
     const reply = await (limitMs === undefined ? replied : atMost(limitMs, replied))
     if (reply === 'late') {
@@ -111,28 +116,28 @@ export class HelperConnection {
     if (this.#host.idle === this) this.#host.idle = null
   }
 
-  /** Passes on the files that come first. */
-  async #lastReply(onFile: AskOptions['onFile']): Promise<Exclude<Reply, { type: 'file' }>> {
-    const first = await this.#line().catch((error: Error) => {
+  /** Reads one reply: passes its files to `onFile`, and returns its last line. */
+  async #readReply(onFile: AskOptions['onFile']): Promise<Exclude<Reply, { type: 'file' }>> {
+    const first = await this.#readLine().catch((error: Error) => {
       throw new Unheard(error.message)
     })
     if (first.startsWith(MISSING)) throw new NoProgram(first.slice(MISSING.length))
 
-    for (let line = first; ; line = await this.#line()) {
+    for (let line = first; ; line = await this.#readLine()) {
       const reply = replySchema.safeParse(jsonIn(line)).data
       if (reply === undefined) throw new NoAnswer('its answer is damaged')
       if (reply.type !== 'file') return reply
-      await onFile?.(reply, this.#content(reply.bytes))
+      await onFile?.(reply, this.#readContent(reply.bytes))
     }
   }
 
-  async #line(): Promise<string> {
+  async #readLine(): Promise<string> {
     while (!this.#unread.includes('\n')) await this.#readMore()
     const line = this.#take(this.#unread.indexOf('\n') + 1)
     return line.toString('utf8').slice(0, -1)
   }
 
-  async *#content(bytes: number): AsyncGenerator<Buffer> {
+  async *#readContent(bytes: number): AsyncGenerator<Buffer> {
     for (let left = bytes; left > 0;) {
       if (this.#unread.length === 0) await this.#readMore()
       const piece = this.#take(left)
