@@ -8,7 +8,19 @@ import { sum } from '../../src/shared/numbers.ts'
 import { linksOf } from '../../src/work/results/evidence.ts'
 import { hasDeno, namedKey } from '../e2e/cluster.ts'
 import { whyNoNamespaces } from './netns.ts'
-import { adviceIn, BOTH, countersOf, LOAD, MBIT, rateOf, shell, stageOf, summaryOf, twoCards } from './two-cards.ts'
+import {
+  adviceIn,
+  BOTH,
+  countersOf,
+  LOAD,
+  MBIT,
+  type Ran,
+  rateOf,
+  shell,
+  stageOf,
+  summaryOf,
+  twoCards,
+} from './two-cards.ts'
 import { PORTS } from './two-cards-bucket.ts'
 
 const OPS = ['put', 'get'] as const
@@ -55,7 +67,7 @@ describe.skipIf(whyNoNamespaces() !== null)('two network cards', { timeout: 180_
     expect(compared.stdout, compared.stderr).toMatch(/interfaces.*eth1/)
   })
 
-  it('work with TLS, several endpoints and a thread for each lane', async () => {
+  it('work with TLS, several endpoints and several threads', async () => {
     await using site = await twoCards()
     await site.takeAdvice()
     const at = (scheme: string, port: number): string => `${scheme}://${site.server}:${port}`
@@ -63,7 +75,7 @@ describe.skipIf(whyNoNamespaces() !== null)('two network cards', { timeout: 180_
     expectBothFull(summaryOf(await site.run(`${LOAD} ${BOTH} --endpoint ${at('https', PORTS.tls)} --insecure`)))
 
     const gateways = `${at('http', PORTS.first)},${at('http', PORTS.second)}`
-    const summary = summaryOf(await site.run(`${LOAD} ${BOTH} --endpoint ${gateways} --set threads=8`))
+    const summary = summaryOf(await site.run(`${LOAD} ${BOTH} --endpoint ${gateways} --set threads=4`))
     expectBothFull(summary)
     expect(stageOf(summary, 'get').endpoints.map(({ ops }) => ops > 0)).toEqual([true, true])
   })
@@ -137,7 +149,7 @@ describe.skipIf(whyNoNamespaces() !== null)('two network cards', { timeout: 180_
     await cluster.met()
     const plan = `target: s3://bucket/dir/
 interfaces: [eth7]
-concurrency: 8
+concurrency: 20
 duration: 3s
 distributed: { agents: [{ id: h1, interfaces: [eth0, eth1] }, { id: h2, interfaces: [eth1, eth0] }] }
 stages:
@@ -151,6 +163,35 @@ stages:
     expect(stageOf(summary, 'get').agents).toHaveLength(2)
     expectBothFull(summary)
     expect(submitted.stdout.replace(/\s+/g, ' ')).toMatch(/the link of .*\(eth0\+eth1, 0.04 Gb\/s\)/)
+  })
+
+  it('are kept by a resume, and used by a replay and a profile', async () => {
+    await using site = await twoCards()
+    const { folder } = site.cluster
+    await site.takeAdvice()
+    const usedIn = (ran: Ran) => {
+      const { stages, answers } = summaryOf(ran)
+      const measured = stages.filter(({ sequence, ops }) => answers[0]?.sequences.includes(sequence) && ops.length > 0)
+      return measured.flatMap(({ agents }) => agents[0]?.network?.interface ?? [])
+    }
+    const folderOf = ({ out }: Ran): string => path.join(out, readdirSync(out)[0] ?? '')
+    writeFileSync(
+      path.join(folder, 'plan.yaml'),
+      `target: s3://bucket/dir/
+op_log: true
+stages:
+  - { name: stop, type: custom, command: test, args: [-e, ${folder}/go] }
+  - { name: put, type: execute, duration: 1s, concurrency: 4, workload: [{ op: put, path: new/, size: 16KiB }] }`,
+    )
+    const stopped = await site.run(`run plan.yaml ${BOTH}`)
+    writeFileSync(path.join(folder, 'go'), '')
+    const resumed = await site.run(`run --resume ${folderOf(stopped)}`)
+    expect(usedIn(resumed)).toEqual(['eth0+eth1'])
+
+    const replay = `replay ${folderOf(resumed)} --target s3://bucket/again/ ${BOTH}`
+    const profile = `profile s3://bucket/ --time 2s --size 4MiB --block-size 64k --only sequential-read ${BOTH}`
+    for (const line of [replay, `${replay} --existing`, profile])
+      expect(usedIn(await site.run(line)), line).toEqual(['eth0+eth1'])
   })
 
   it('are refused if only the routes are right, and the advice also mends what the server has learned', async () => {

@@ -16,8 +16,11 @@ import { PORTS } from './two-cards-bucket.ts'
 
 export const MBIT = 20
 export const BOTH = '--interfaces eth0,eth1'
-/** Each phase is long enough for a finding about links. Nothing is read back, so that all traffic is that of the phases. */
-export const LOAD = 'load s3://bucket/dir/ put get --size 64k --concurrency 8 --duration 3s --set check_puts=false'
+/**
+ * Each phase is long enough for a finding about links. Each card has 270 ms of work queued, so it stays full while a starved process waits
+ * for a CPU. Nothing is read back, so that all traffic is that of the phases.
+ */
+export const LOAD = 'load s3://bucket/dir/ put get --size 64k --concurrency 20 --duration 3s --set check_puts=false'
 
 export interface Ran {
   readonly code: number | null

@@ -54,6 +54,20 @@ describe('interfaces', () => {
     expect(() => withInterfaces(onFiles, ['eth0'])).toThrow('--interfaces has no effect')
   })
 
+  it('apply to the copies of a log on a bucket, whose operations the plan does not know', async () => {
+    const copiesOn = (target: string): Promise<Plan> =>
+      planOfText(
+        `target: ${target}\ninterfaces: [eth0]\nstages: [{ name: a, type: replay_copies, log: /log }]`,
+        'plan.yaml',
+        [],
+        null,
+        [],
+      )
+
+    await expect(copiesOn('s3://bucket/')).resolves.toMatchObject({ notices: [] })
+    await expect(copiesOn('file:///data/')).rejects.toThrow('interfaces has no effect')
+  })
+
   it.each([
     ['run --resume folder --interfaces eth0', 'The folder has the plan'],
     ['run plan.yaml --interfaces eth0 --set interfaces=[eth1]', 'contradicts --interfaces'],

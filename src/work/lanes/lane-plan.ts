@@ -23,8 +23,13 @@ export function isLaneWork(work: StageWork): work is LaneWork {
  * a replay works wherever its log says.
  */
 export function mayRequest(work: LaneWork): boolean {
-  const loggedOps = isWorkload(work) ? work.loggedOps : null
-  return loggedOps == null ? needsRequests(work) : loggedOps.target === null || isRemote(loggedOps.target)
+  const target = replayTargetOf(work)
+  return target === undefined ? needsRequests(work) : target === null || isRemote(target)
+}
+
+/** Returns the folder in which a stage plays a log. Null: wherever the log says. Undefined if it plays none. */
+export function replayTargetOf(work: LaneWork): string | null | undefined {
+  return isWorkload(work) ? (work.replayed?.base ?? work.loggedOps?.target) : undefined
 }
 
 /** Returns the network interfaces that the plan has chosen for a stage. Undefined if there are none, or if it sends no requests. */

@@ -41,7 +41,7 @@ const FLAGS: Readonly<Record<Kind, readonly string[]>> = {
 /** The placeholders of all other flags. */
 const TEXTS = `
   ADDRESS DIR FILE FOLDER HOST:PORT ID IMAGE KEY=VALUE LABEL LIST LOAD NAME NAME|PLAN PATH RESULTS RUN SHA-256 STAGE,... TEXT UID[:GID] URI URI-PREFIX URL
-  URL,... FROM..TO WHO@STAGE WHO@STAGE=TIME all|reports own|all json|pretty`
+  NAME,... URL,... FROM..TO WHO@STAGE WHO@STAGE=TIME all|reports own|all json|pretty`
   .split(/\s+/)
   .concat("'TIME COMMAND'")
 

@@ -1,6 +1,6 @@
 /** Finds out before the start of a plan whether this host can use the plan's `interfaces`. It sends no request to the storage. */
 
-import { interfacesOf, isLaneWork, isWorkload } from '../../../work/lanes/lane-plan.ts'
+import { interfacesOf, isLaneWork, replayTargetOf } from '../../../work/lanes/lane-plan.ts'
 import type { StageWork } from '../../../work/types.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
 import { type InterfaceUse, tryInterfaces } from '../../stores/interfaces.ts'
@@ -16,7 +16,7 @@ export async function checkInterfacesAhead(
   if (names === undefined) return
 
   const uses = spread.flatMap((work) => {
-    const replayed = isWorkload(work) ? work.loggedOps?.target : null
+    const replayed = replayTargetOf(work)
     return replayed == null ? storeUsesOf(work) : { uris: [replayed], options: work.store ?? {} }
   })
   await tryInterfaces({ names, uses, access, ms })
