@@ -1,6 +1,11 @@
 /**
- * Looks after one lane on files. A thread of native/lane.c first runs the lane's load alone, if it has one. Then it performs the requests of
- * its script, which JavaScript writes some milliseconds ahead. After a failure it waits until JavaScript has decided what to do.
+ * Looks after one lane on files, whose requests a thread of native/lane.c performs. The lane goes through three phases:
+ *
+ * 1. The thread runs the lane's load alone, if there is one, and reports only the requests that JavaScript must see (`#readLoad`).
+ * 2. It performs the operations of the script, which JavaScript writes some milliseconds ahead (`#write`, `#recordAll`).
+ * 3. It performs the script's last operations, one at a time and without a deadline (`#writeLast`).
+ *
+ * After a failure, the thread halts. `#record` lets it go on, with the next request or with a repeat in the queue's extra slot.
  */
 
 import { codeOf } from '../../shared/io-errors.ts'
@@ -36,41 +41,47 @@ export class FileLane {
   /** By the slots of their requests in the queue. */
   readonly #ops: Operation[] = []
   /** Those that have ended are used again: creating one for each request would delay the start of many lanes. */
-  readonly #idle: Operation[] = []
+  readonly #spareOps: Operation[] = []
   /** The one to write next. If it has to wait, it stays here. */
-  #next = new Operation()
-  // Sequence numbers of requests: they wrap at 2 ** 32 like those of the queue.
+  #nextOp = new Operation()
+  // Counts of the script's requests, and of those that the load has reported. `| 0` wraps them at 2 ** 32 like those of the queue.
   #written = 0
   #read = 0
-  #heard = 0
+  #readOfLoad = 0
   /** How many requests should be waiting or in progress. */
   #ahead = AHEAD_MIN
   /** The operation that is being repeated, and its last error. */
-  #again: Operation | null = null
-  #cause: unknown
+  #repeating: Operation | null = null
+  #errorBeforeRepeat: unknown
   #hasBegun = false
-  #isOver = false
+  /** The script has no more operations, or their time is up. */
+  #hasNoMore = false
   /** The script's last operations have begun, which are in no measured time. */
   #isAfterEnd = false
   /** The next operation waits for one of another lane. */
   isHeld = false
   #lastEnd = 0
-  /** The time in which the lane does half of what was written ahead, ms. */
-  #halfMs: number
+  /** The time until the next poll, ms: that in which the lane does half of what was written ahead. */
+  #pollMs: number
 
   constructor(lane: LaneContext, script: Script, queue: RequestQueue, load: RunningLoad | null) {
     this.lane = lane
     this.#script = script
     this.#queue = queue
     this.#reader = load === null ? null : new LoadReader(lane, queue, load)
-    this.#halfMs = load === null ? 1 : Number.POSITIVE_INFINITY
+    this.#pollMs = load === null ? 1 : Number.POSITIVE_INFINITY
   }
 
   /** How soon the lane needs its next poll, ms. A thread that has finished all its requests calls by itself. */
   get pollInMs(): number {
     const { heldUntil = 0, takesOne = false } = this.#script
     if (this.isHeld && heldUntil > 0) return Math.max(0, heldUntil - performance.now())
-    return takesOne && !this.isHeld ? Number.POSITIVE_INFINITY : this.#halfMs
+    return takesOne && !this.isHeld ? Number.POSITIVE_INFINITY : this.#pollMs
+  }
+
+  /** Whether all requests that were written have ended, with their repeats. */
+  get #isDrained(): boolean {
+    return this.#read === this.#written && this.#repeating === null
   }
 
   begin(): void {
@@ -88,11 +99,14 @@ export class FileLane {
     if (!this.#hasBegun) this.#noteBegin()
     if (this.#reader !== null) this.#readLoad(this.#reader)
     this.#recordAll()
+    this.#recordRepeat()
     this.#noteActivity()
     if (isStopped(this.lane)) this.#stop()
     if (this.#reader !== null) return true
-    if (!this.#isOver) this.#write()
-    if (!this.#isOver || this.#read !== this.#written || this.#again !== null || this.#writeLast()) return true
+    if (!this.#hasNoMore) this.#write()
+    const isAllDone = this.#hasNoMore && this.#isDrained
+    if (!isAllDone || this.#writeLast()) return true
+
     if (!this.#hasBegun) this.#noteBegin()
     this.noteThreadTimes()
     this.lane.recorder.begin(-1, 0)
@@ -133,20 +147,20 @@ export class FileLane {
   #readLoad(reader: LoadReader): void {
     const queue = this.#queue
     const hasEnded = queue.mark(MARK.LOADING) === 0
-    const told = queue.mark(MARK.TOLD)
+    const reported = queue.mark(MARK.TOLD)
     // The lane may have begun only just now, and its first operations may change when it began to measure.
     if (!this.#hasBegun) this.#noteBegin()
     reader.collect()
-    for (; this.#heard !== told; this.#heard = (this.#heard + 1) | 0) {
-      const op = this.#idle.pop() ?? new Operation()
-      const at = queue.at(this.#heard & queue.mask)
+    for (; this.#readOfLoad !== reported; this.#readOfLoad = (this.#readOfLoad + 1) | 0) {
+      const op = this.#spareOps.pop() ?? new Operation()
+      const at = queue.at(this.#readOfLoad & queue.mask)
       reader.recall(op, at)
       this.#record(op, at, false)
     }
-    queue.hear(told)
+    queue.acknowledge(reported)
     if (!hasEnded) return
     this.#reader = null
-    this.#halfMs = 1
+    this.#pollMs = 1
     this.#lastEnd = queue.time(MARK_TIME.ENDED)
     this.#script.endLoad(reader.end())
   }
@@ -163,12 +177,19 @@ export class FileLane {
       op.begunAt = times[at + REQUEST.BEGUN] as number
       this.#record(op, at, false)
     }
-    if (count > 0) this.#adapt(((times[queue.at((finished - 1) & mask) + REQUEST.ENDED] as number) - began) / count)
-    const op = this.#again
+    if (count <= 0) return
+
+    const ended = times[queue.at((finished - 1) & mask) + REQUEST.ENDED] as number
+    this.#adapt((ended - began) / count)
+  }
+
+  #recordRepeat(): void {
+    const queue = this.#queue
+    const op = this.#repeating
     if (op === null || !queue.isHalted) return
-    this.#again = null
+    this.#repeating = null
     const at = queue.at(queue.extra)
-    if (op.attempt === 1) op.begunAt = times[at + REQUEST.BEGUN] as number
+    if (op.attempt === 1) op.begunAt = queue.times[at + REQUEST.BEGUN] as number
     this.#record(op, at, true)
   }
 
@@ -182,11 +203,11 @@ export class FileLane {
     const wanted = this.#read === this.#written ? 2 * this.#ahead : enough
     this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
     const mostMs = schedule === undefined || this.#script.takesOne === true ? POLL_MS_MAX : PACED_POLL_MS_MAX
-    this.#halfMs = Math.min(mostMs, (this.#ahead * Math.max(ms, gapMs)) / 2)
+    this.#pollMs = Math.min(mostMs, (this.#ahead * Math.max(ms, gapMs)) / 2)
   }
 
-  /** `wasAgain`: it is the extra request, after which the lane waits as it does after a failure. */
-  #record(op: Operation, at: number, wasAgain: boolean): void {
+  /** Hands the ended request at `at` to the script. The thread halts after a failure and after a repeat, so this lets it go on. */
+  #record(op: Operation, at: number, wasRepeat: boolean): void {
     const { times } = this.#queue
     const result = times[at + REQUEST.RESULT] as number
     const hasFailed = result < 0 && result > RESULT.NOT_DONE
@@ -194,35 +215,35 @@ export class FileLane {
     op.movingMs += times[at + REQUEST.MOVING] as number
     if (!this.#isAfterEnd) this.#lastEnd = Math.max(this.#lastEnd, op.endedAt)
     if (op.folder !== null) (op.store as QueueStore).end?.(op)
-    let again = 0
+    let repeatAt = 0
     if (result === RESULT.NOT_DONE) this.#callOff(op)
-    else if (result === RESULT.NO_FOLDER) again = op.endedAt
-    else if (hasFailed) again = this.#decide(op, at, result)
+    else if (result === RESULT.NO_FOLDER) repeatAt = op.endedAt
+    else if (hasFailed) repeatAt = this.#handleFailure(op, at, result)
     else {
       op.isKept = result === RESULT.KEPT
       op.answer = Math.max(0, result)
       this.#script.end(op)
     }
-    if (again > 0) this.#repeat(op, again)
-    else this.#idle.push(op)
-    if (hasFailed || wasAgain) this.#queue.resume(again > 0 ? HALT.AGAIN : HALT.RUNS, this.#script.resumeAt)
+    if (repeatAt > 0) this.#repeat(op, repeatAt)
+    else this.#spareOps.push(op)
+    if (hasFailed || wasRepeat) this.#queue.resume(repeatAt > 0 ? HALT.AGAIN : HALT.RUNS, this.#script.resumeAt)
   }
 
   /** The time was up before the operation, or its next attempt, could begin. */
   #callOff(op: Operation): void {
     if (op.attempt === 1) {
-      this.#isOver = true
+      this.#hasNoMore = true
       this.#script.drop?.(op)
       return
     }
     op.attempt--
     op.isCalledOff = true
-    op.error = this.#cause
+    op.error = this.#errorBeforeRepeat
     this.#script.end(op)
   }
 
   /** Returns when to repeat a failed operation; 0 if that isn't wanted. */
-  #decide(op: Operation, at: number, result: number): number {
+  #handleFailure(op: Operation, at: number, result: number): number {
     const { times } = this.#queue
     if (result === RESULT.CORRUPT && this.#hasOtherContents(op, at)) {
       op.answer = op.range > 0 ? (times[at + REQUEST.LENGTH] as number) : Math.max(op.ref.size, 0)
@@ -236,11 +257,12 @@ export class FileLane {
       op.hasNewFolder = true
       return op.endedAt
     }
-    const again = this.#script.end(op)
-    if (again > 0) op.attempt++
-    return again
+    const repeatAt = this.#script.end(op)
+    if (repeatAt > 0) op.attempt++
+    return repeatAt
   }
 
+  /** Reads data that didn't match once more, and tells whether it has another of the contents that the object may have. */
   #hasOtherContents(op: Operation, at: number): boolean {
     const { store, ref, range } = op
     if (!(store instanceof FileStore) || op.region !== null) return false
@@ -251,38 +273,39 @@ export class FileLane {
   }
 
   #repeat(op: Operation, at: number): void {
-    this.#cause = op.error
+    this.#errorBeforeRepeat = op.error
     op.error = undefined
-    this.#again = op
+    this.#repeating = op
     // This thread may hang while it creates the folder, which is a pause.
     this.#noteActivity()
     this.#writeOne(op, this.#queue.extra, at)
   }
 
+  /** Shows the operation in progress on the board. One that is being repeated counts from its first attempt, unless it waits for a lease. */
   #noteActivity(): void {
     const { recorder, timing } = this.lane
     const queue = this.#queue
     const busy = queue.time(MARK_TIME.BUSY)
-    const since = this.#again === null || lacksLease(this.lane) ? busy : this.#again.begunAt
-    const dueAt = this.#again?.startAt ?? queue.time(MARK_TIME.DUE)
+    const since = this.#repeating === null || lacksLease(this.lane) ? busy : this.#repeating.begunAt
+    const dueAt = this.#repeating?.startAt ?? queue.time(MARK_TIME.DUE)
     recorder.begin(
-      this.#again?.action?.op ?? queue.mark(MARK.BUSY_OP),
+      this.#repeating?.action?.op ?? queue.mark(MARK.BUSY_OP),
       since > 0 ? since + timing.toEngineClock : 0,
       dueAt > 0 ? dueAt + timing.toEngineClock : 0,
     )
-    recorder.set(HEAD.IS_REPEAT, Number(this.#again !== null && this.#again.attempt > 1))
+    recorder.set(HEAD.IS_REPEAT, Number(this.#repeating !== null && this.#repeating.attempt > 1))
     showFileProgress(this.lane, queue)
   }
 
   #write(): void {
     this.isHeld = false
     while (((this.#written - this.#read) | 0) < this.#ahead) {
-      const isAlone = this.#written === this.#read && this.#again === null
+      const isAlone = this.#isDrained
       if (this.#script.takesOne === true && !isAlone) break
-      const next = this.#script.next(this.#next, isAlone)
+      const next = this.#script.next(this.#nextOp, isAlone)
       if (next !== 'ready') {
         this.isHeld = next === 'later'
-        if (next === 'over' || this.#isLate()) this.#isOver = true
+        if (next === 'over' || this.#isLate()) this.#hasNoMore = true
         break
       }
       this.#writeNext()
@@ -292,7 +315,7 @@ export class FileLane {
 
   /** False if the script has no operation for after its end. */
   #writeLast(): boolean {
-    if (this.#script.last?.(this.#next) !== true) return false
+    if (this.#script.last?.(this.#nextOp) !== true) return false
     this.#isAfterEnd = true
     this.#queue.times[MARK_TIME.DEADLINE] = Number.POSITIVE_INFINITY
     this.#writeNext()
@@ -301,9 +324,9 @@ export class FileLane {
   }
 
   #writeNext(): void {
-    const op = this.#next
+    const op = this.#nextOp
     const slot = this.#written & this.#queue.mask
-    this.#next = this.#idle.pop() ?? new Operation()
+    this.#nextOp = this.#spareOps.pop() ?? new Operation()
     this.#ops[slot] = op
     // This thread may hang while it opens the first folder, which is a pause too.
     const { recorder, timing } = this.lane

@@ -10,10 +10,11 @@ import { Stores } from '../stores/mod.ts'
 import { openRemote, type Remote } from '../stores/remote.ts'
 import { nativeFill } from '../system/native.ts'
 import { persistenceFor } from './bulk-work.ts'
-import { CONTROL, HEAD, openBoard, Recorder } from './counters/board.ts'
+import { CONTROL, HEAD, openBoard, STOPPED } from './counters/board.ts'
 import { AddressCounts, EndpointCounts, FirstBytes } from './counters/details.ts'
 import { ErrorCounter } from './counters/error-counts.ts'
 import { OpRows } from './counters/op-rows.ts'
+import { Recorder } from './counters/recorder.ts'
 import type { EngineLine, Job, PutNotes, ThreadFacts, Timing } from './jobs.ts'
 import type { LaneContext } from './lane.ts'
 import { blockUntilLeased, lacksLease } from './lane-lease.ts'
@@ -67,6 +68,7 @@ export class JobOnThread {
     const [first] = assignments
     if (remote === null || first === undefined) return null
 
+    // The lanes share their clients, so answers and repeats count on the first lane's board.
     const recorder = new Recorder(openBoard(first, slots), slots)
     const countAnswer = (isThrottle: boolean): void => {
       recorder.add(HEAD.ANSWERS, 1)
@@ -146,7 +148,7 @@ export class JobOnThread {
 
   /** Stops the lanes of all threads. */
   stopAllLanes(): void {
-    Atomics.store(this.control, CONTROL.STOP, 1)
+    Atomics.store(this.control, CONTROL.STOP, STOPPED)
     Atomics.notify(this.control, CONTROL.STOP)
   }
 
@@ -172,7 +174,8 @@ export class JobOnThread {
   #giveUp({ message }: Error): void {
     const { work } = this.job
     this.stopAllLanes()
-    if (!('mode' in work)) this.#failure = { code: 'PREPARE_INCOMPLETE', message: `The prepare gave up: ${message}` }
+    const isCleanup = 'mode' in work
+    if (!isCleanup) this.#failure = { code: 'PREPARE_INCOMPLETE', message: `The prepare gave up: ${message}` }
     else if (work.mode !== 'best_effort')
       this.#failure = { code: 'CLEANUP_INCOMPLETE', message: `The cleanup gave up: ${message}` }
     else this.warnings.push(causeOf('OBJECTS_NOT_DELETED', { objects: `the remaining objects: ${message}` }))

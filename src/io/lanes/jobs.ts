@@ -1,4 +1,7 @@
-/** What the engine and its lane threads call each other with. */
+/**
+ * What the engine and its lane threads call each other with. For each stage, the engine sends a `Job` to each thread (`ThreadCalls`), and
+ * gets `ThreadFacts` back (`EngineCalls`). The other types are parts of these two. A `Job` has nothing to do with the `jobs` of a plan.
+ */
 
 import type { Acknowledged, OrphanLane } from '../../work/inventory/acknowledged.ts'
 import type { Leftovers, Source } from '../../work/inventory/sources.ts'
@@ -129,7 +132,7 @@ export interface LaneAssignment extends BoardMemory {
   readonly index: number
   /** Positions of the ops that this lane performs in a workload. */
   readonly ops: readonly number[]
-  /** Its position among the lanes that perform the same ops, and their number. They share the schedule. */
+  /** Its position among the lanes that perform the same ops (its lane group), and their number. They share the schedule. */
   readonly peers: { readonly index: number; readonly count: number }
   readonly inJob: JobPosition
   /** Missing without a fixed rate. */
@@ -219,6 +222,7 @@ export interface KeptFiles extends Omit<LaneSizes, 'lanes' | 'handles' | 'schedu
   readonly filesOfJobs: number
 }
 
+/** What one thread gets for one stage. */
 export interface Job {
   readonly id: number
   readonly work: LaneWork
@@ -230,6 +234,7 @@ export interface Job {
   readonly threads: number
   /** The lanes of this thread. */
   readonly assignments: readonly LaneAssignment[]
+  /** How many combinations of operation and size a board can count. */
   readonly slots: number
   /** By the position of an entry: the `load` of the lanes that perform it. Empty in a stage with one load. */
   readonly loadOfEntry: Readonly<Record<number, number>>
@@ -264,6 +269,7 @@ export interface Job {
   readonly syncsFiles?: boolean
   /** In a prepare, even a large file has only one writer. Default: no. */
   readonly writesInOrder?: boolean
+  /** For each op of a workload: where its objects come from. */
   readonly sources: readonly Source[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean

@@ -60,10 +60,7 @@ function descriptorsForLanes(openMax: number, agents: number): number {
   return openMax - OTHER_FILES - Math.max(0, agents - AGENTS_IN_RESERVE)
 }
 
-/**
- * Returns the most lanes that this process can have for the work, and the reason: the limit of open files, or that of the engine.
- * `openMax`: how many files the process may have open. `agents`: the number of agents in the run.
- */
+/** Returns the most lanes that this process can have, and why: the limit of open files (`openMax`), or that of the engine. */
 export function laneLimit(work: LaneWork, jobs?: AgentJobs, openMax = openFilesMax(), agents = 1): LaneLimit {
   const links = agents > AGENTS_IN_RESERVE ? `, and it needs one for each of ${formatCount(agents)} agents` : ''
   const ofDescriptors = {
@@ -103,12 +100,12 @@ function lanesWithin(descriptors: number, work: LaneWork, jobs: AgentJobs | unde
   if (keepsAllOpen(descriptors, work, jobs)) return Number.POSITIVE_INFINITY
 
   const { ofLane, rings } = descriptorsOf(work, jobs)
-  // There are no more rings than lanes.
+  // Either all rings are there, or each lane has its own: there are no more rings than lanes.
   const lanes = Math.max((descriptors - RING_FILES * rings) / ofLane, descriptors / (ofLane + RING_FILES))
   return Math.max(1, Math.floor(lanes))
 }
 
-/** `rings`: the most that the agent may have. */
+/** Returns the descriptors that each lane needs, and the most rings that the agent may have. A ring is a thread that serves several lanes. */
 function descriptorsOf(work: LaneWork, jobs: AgentJobs | undefined): { ofLane: number; rings: number } {
   if (jobs !== undefined) return { ofLane: BLOCK_LANE_FILES, rings: jobs.all }
   if (hasOnlyDirectBlocks(work)) return { ofLane: BLOCK_LANE_FILES, rings: os.availableParallelism() }
@@ -116,15 +113,15 @@ function descriptorsOf(work: LaneWork, jobs: AgentJobs | undefined): { ofLane: n
 }
 
 /**
- * If jobs in rings keep all their files open, their depth costs no descriptors: only a lane that opens a file gets its folder, and the
- * others borrow that file. Half of what is left after rings and folders is for such files: see `keptFiles`.
+ * Tells whether jobs in rings can keep all their files open. Then more lanes cost no descriptors, because they borrow these files. Each
+ * file needs three: one for its folder, and two because `keptFiles` gives only half of the rest to open files.
  */
 function keepsAllOpen(descriptors: number, work: LaneWork, jobs: AgentJobs | undefined): boolean {
   if (jobs === undefined || !hasOnlyDirectBlocks(work) || native() === null) return false
   return jobs.handles <= KEPT_MAX && RING_FILES * jobs.all + 3 * jobs.handles <= descriptors
 }
 
-const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
+const powerOfTwoUpTo = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
 
 /**
  * Decides how many files and folders the lanes may keep open within the process's limit, and how large their queues and transfers are.
@@ -141,15 +138,16 @@ export function keptFiles(
   const ofLanes = jobs !== undefined && keepsAllOpen(descriptors, work, jobs) ? jobs.handles : ofLane * lanes
   const left = Math.max(2, descriptors - ofLanes - RING_FILES * Math.min(rings, lanes))
 
+  // Of what is left, open files get a half, the folders of JavaScript a quarter, and those of lanes an eighth.
   const isRandom = isWorkload(work) && work.ops.some(({ order = 'random' }) => order === 'random')
   const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
   return {
     queueLength:
       lanes > LANES_MAX
         ? DEEP_QUEUE_LENGTH
-        : Math.max(QUEUE_LENGTH_MIN, Math.min(QUEUE_LENGTH_MAX, powerBelow(REQUESTS_OF_ALL / lanes))),
-    files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
-    laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
+        : Math.max(QUEUE_LENGTH_MIN, Math.min(QUEUE_LENGTH_MAX, powerOfTwoUpTo(REQUESTS_OF_ALL / lanes))),
+    files: powerOfTwoUpTo(Math.min(KEPT_MAX, left / 2) / lanes),
+    laneFolders: powerOfTwoUpTo(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
     transferBytes: transferBytes(work),
     folders,
     filesOfJobs: Math.floor(Math.min(isRandom ? RANDOM_KEPT_MAX : KEPT_MAX, left / 2)),

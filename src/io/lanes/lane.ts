@@ -9,10 +9,11 @@ import type { Failure, OpName } from '../../work/types.ts'
 import type { ContentPools } from '../contents/content.ts'
 import type { Operation, Purpose } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
-import { type Board, CONTROL, FINISH, HEAD, type Recorder } from './counters/board.ts'
+import { type Board, CONTROL, FINISH, HEAD } from './counters/board.ts'
 import type { EndpointCounts, FirstBytes } from './counters/details.ts'
 import type { ErrorCounter } from './counters/error-counts.ts'
 import type { OpRows } from './counters/op-rows.ts'
+import type { Recorder } from './counters/recorder.ts'
 import type { Job, LaneAssignment, PutNotes, Timing } from './jobs.ts'
 import type { LoadEntry } from './load/load.ts'
 import type { CollectionStores } from './load/parts.ts'
@@ -31,8 +32,9 @@ export interface LoadEnd {
 }
 
 /**
- * What a lane does. It decides ahead of time, and learns later what came of it, so that nothing of it stands between two
- * operations.
+ * What a lane does: its driver (file-lane.ts or object-lane.ts) asks `next` for operations, and hands each to `end` afterwards. On files
+ * it asks ahead of time, so that no JavaScript runs between two operations. The order is `begin`, `endLoad`, `next` and `end`, `last`,
+ * `finish`, `tidy`.
  */
 export interface Script {
   /** Called once the stage's start is known. */
@@ -67,6 +69,7 @@ export interface Script {
   readonly wait: Promise<unknown> | null
 }
 
+/** What a script gets: its own lane's state, and what it shares with the other lanes. */
 export interface LaneContext {
   readonly job: Job
   readonly assignment: LaneAssignment
@@ -117,6 +120,7 @@ export function beat({ control }: Pick<LaneContext, 'control'>): void {
   Atomics.add(control, CONTROL.BEAT, 1)
 }
 
+/** Tells whether the stage was stopped, in any way. */
 export function isStopped(lane: LaneContext): boolean {
   return Atomics.load(lane.control, CONTROL.STOP) !== 0
 }
@@ -126,10 +130,7 @@ export function isFinishing(lane: LaneContext): boolean {
   return Atomics.load(lane.control, CONTROL.STOP) === FINISH
 }
 
-/**
- * Notes on the board that the lane has started at `at`, and measures from `measuredFrom`. Both are by the thread's clock, ms. A lane that
- * gets its CPU late measures from the same time as the others.
- */
+/** Notes when the lane has started, and from when it measures (the thread's clock, ms). The latter is the same for a late lane. */
 export function startLane({ recorder, timing }: LaneContext, at: number, measuredFrom: number): void {
   recorder.set(HEAD.STARTED_AT, at + timing.toEngineClock)
   recorder.set(HEAD.MEASURED_AT, measuredFrom + timing.toEngineClock)

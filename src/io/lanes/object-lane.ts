@@ -20,6 +20,8 @@ import { spinUntil } from './spinning.ts'
 
 /** How often a lane looks whether it may continue, ms. */
 const LOOK_MS = 1
+/** Turns of the event loop in which a lane looks for the end of an operation on a file, before it sleeps in between. */
+const LOOKS_MAX = 100
 /** A pausing lane notices a stop within this time, ms. */
 const PAUSE_MS_MAX = 100
 
@@ -38,7 +40,7 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
  * Runs one lane on object storage: it performs and times the script's operations one at a time, with their retries, until the script ends,
  * its deadline passes or the stage is stopped. `thread` performs operations on files, which such a stage may have too.
  */
-export async function runObjectLane(lane: LaneContext, script: Script, thread: FileThread | null): Promise<void> {
+export async function runObjectLane(lane: LaneContext, script: Script, thread: ThreadForFiles | null): Promise<void> {
   const op = new Operation()
   const progress = new HttpProgress(lane)
   op.progress = progress
@@ -58,6 +60,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
       continue
     }
 
+    // Wait until the operation is due, and the agent has a lease.
     const startAt = Math.max(op.startAt, script.resumeAt)
     op.begunAt = performance.now()
     // If the lane is free and the operation is due before the deadline, a late timer doesn't cancel it.
@@ -95,6 +98,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
       } catch (error) {
         op.error = error
       }
+      // No operation is in progress any more.
       lane.recorder.begin(-1, 0)
       if (store !== null) {
         op.endedAt = performance.now() - (check?.ms ?? 0)
@@ -139,7 +143,7 @@ function showAttempt({ recorder, timing }: LaneContext, op: Operation, progress:
 }
 
 /** Performs an operation of `Script.last`, with one attempt, and notes its times and its error in `op`. */
-async function performAfterLoad(op: Operation, lane: LaneContext, thread: FileThread | null): Promise<void> {
+async function performAfterLoad(op: Operation, lane: LaneContext, thread: ThreadForFiles | null): Promise<void> {
   if (lacksLease(lane)) await untilLeased(lane)
   const store = httpStoreOf(op)
   op.begunAt = performance.now()
@@ -159,10 +163,7 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
   }
 }
 
-/**
- * Sends one operation to object storage, and returns the store's answer: bytes, a size or a count. `check` verifies what a get reads. It
- * isn't async, because for gets and puts each further promise lowers the rate.
- */
+/** Returns bytes, a size or a count. `check` verifies what a get reads. It isn't async, because each further promise lowers the rate. */
 function sendToStore(op: Operation, store: HttpStore, lane: LaneContext, check: Comparison | null): Promise<number> {
   const { ref, step } = op
   switch (step) {
@@ -209,14 +210,12 @@ function getRange(op: Operation, store: HttpStore, verify: Verify | null): Promi
 
 /** Deletes the objects of `op.paths`, notes the failures in `op`, and returns how many were deleted. */
 async function removeMany(op: Operation, store: HttpStore): Promise<number> {
-  op.failures = await store.removeMany(op.paths, op.action === null ? undefined : op)
+  const isCleanup = op.action === null
+  op.failures = await store.removeMany(op.paths, isCleanup ? undefined : op)
   return op.paths.length - op.failures.size
 }
 
-/**
- * Deletes an object, and fails if it doesn't exist. A delete alone would succeed then, so a stat comes first. The stat only counts in the
- * latency of a failure.
- */
+/** Deletes an object, and fails if it doesn't exist. Only a stat shows that; it only counts in the latency of a failure. */
 async function removeExisting(op: Operation, store: HttpStore): Promise<number> {
   await store.stat(op.ref)
   op.begunAt = performance.now()
@@ -224,20 +223,18 @@ async function removeExisting(op: Operation, store: HttpStore): Promise<number> 
 }
 
 /** The lane's thread for operations on files. */
-export interface FileThread {
+export interface ThreadForFiles {
   readonly queue: RequestQueue
   wake(): void
 }
 
-/**
- * Performs an operation on a file through the lane's file thread, so that the other lanes of this thread continue. Returns its answer
- * (bytes, a size or a count) and notes its times in `op`, or throws its error.
- */
-async function performOnFile(op: Operation, thread: FileThread | null, lane: LaneContext): Promise<number> {
+/** Lets the lane's thread for files perform an operation, so that other lanes go on. Notes its times, and returns its answer or throws. */
+async function performOnFile(op: Operation, thread: ThreadForFiles | null, lane: LaneContext): Promise<number> {
   if (thread === null) throw new TypeError('A lane on S3 has no queue for files')
   const { queue } = thread
   const store = op.at as QueueStore
   const at = queue.at(queue.extra)
+  // It goes into the extra slot, like a repeat. So the thread halts after it, which shows that it has ended.
   queue.clear(queue.extra, 0, -1)
   queue.times[MARK_TIME.DEADLINE] = Number.POSITIVE_INFINITY
   queue.renew(leaseEnd(lane))
@@ -254,8 +251,8 @@ async function performOnFile(op: Operation, thread: FileThread | null, lane: Lan
     return false
   }
   let looks = 0
-  const isDone = (): boolean => looks++ === LOOKS_MAX || hasEnded()
-  await spinUntil(isDone, () => LOOK_MS)
+  const hasSpunEnough = (): boolean => looks++ === LOOKS_MAX || hasEnded()
+  await spinUntil(hasSpunEnough, () => LOOK_MS)
   while (!hasEnded()) await pause(LOOK_MS)
 
   clearProgress(lane)
@@ -270,6 +267,3 @@ async function performOnFile(op: Operation, thread: FileThread | null, lane: Lan
   if (store instanceof FileStore) store.forgetFolders(op)
   throw op.error
 }
-
-/** Turns of the event loop in which a lane looks for its file, before it sleeps in between. */
-const LOOKS_MAX = 100

@@ -19,29 +19,26 @@ import { type Calls, startThread, ThreadLine } from '../system/thread-line.ts'
 import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'
 
-const TELL_MS = 100
+const REPORT_EVERY_MS = 100
 /** So far below zero that the calls under way can't change the sign. */
 const CLOSED = -(2 ** 30)
 
-/**
- * Starts a worker thread that makes blocking calls on files, one after another, and gives a promise for each call. A call that hangs blocks
- * only that thread.
- */
+/** Starts the thread, and gives a promise for each call. A call that hangs blocks only that thread. */
 export class FileThread<Own extends Calls> {
   readonly #worker: Worker
   readonly #line: ThreadLine<Own>
-  /** Shared memory, on which the thread sleeps: the calls that it hasn't begun, or CLOSED. */
+  /** Shared memory: the number of calls that the thread hasn't begun. It sleeps while that is 0, and ends once it is negative. */
   readonly #bell = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   /** Calls have a port of their own, because Deno can't read from the parent's port without the event loop. */
   readonly #channel = new MessageChannel()
-  #moves = 0
+  #progressReports = 0
 
   /** Runs the `file-worker` beside the module with the URL `beside`, with `workerData.settings`. In a package it is JavaScript, see scripts/dist.js. */
   constructor(beside: string, settings: unknown) {
     const entry = new URL(beside.endsWith('.ts') ? './file-worker.ts' : './file-worker.js', beside)
     const { port1, port2: port } = this.#channel
     const options = { workerData: { settings, port, bell: this.#bell }, transferList: [port], name: 'files' }
-    this.#line = new ThreadLine(port1, { onProgress: () => this.#moves++ })
+    this.#line = new ThreadLine(port1, { onProgress: () => this.#progressReports++ })
     this.#worker = startThread(entry, options, this.#line)
   }
 
@@ -64,7 +61,7 @@ export class FileThread<Own extends Calls> {
 
   /** Makes a call that may take any time, as long as it uses `tellProgress`. Throws IoError NOT_REACHABLE after `ms` without progress. */
   callWhileMoving<Name extends keyof Own & string>(ms: number, name: Name, ...args: Parameters<Own[Name]>) {
-    return whileMoving(String(args[0]), ms, () => this.#moves, this.call(name, ...args))
+    return whileMoving(String(args[0]), ms, () => this.#progressReports, this.call(name, ...args))
   }
 
   /** Abandons the calls that hang. The thread ends after `last`, if that is given. */
@@ -85,13 +82,13 @@ export class FileThread<Own extends Calls> {
 
 /** This thread's end of the line, once it serves a `FileThread`. */
 let caller: ThreadLine<{ onProgress(): void }> | undefined
-let toldAt = 0
+let reportedAt = 0
 
 /** Tells the caller of this `FileThread`, at most every 100 ms, that a long call is still making progress. Call it after each step. */
 export function tellProgress(): void {
-  if (performance.now() - toldAt < TELL_MS) return
+  if (performance.now() - reportedAt < REPORT_EVERY_MS) return
 
-  toldAt = performance.now()
+  reportedAt = performance.now()
   caller?.tell('onProgress')
 }
 

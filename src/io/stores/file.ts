@@ -36,10 +36,7 @@ const KINDS: Readonly<Partial<Record<Step, number>>> = {
   close: KIND.CLOSE,
 }
 
-/**
- * Returns the KIND code by which a lane's queue knows a file operation (`step`); REFUSED if there is no such code. A get with `range` above
- * 0, the size of a block in bytes, is a ranged read.
- */
+/** Returns the KIND of request for a step; REFUSED if there is none. A get with a `range` of more than 0 bytes reads one block. */
 export function kindOf(step: Step, range: number): number {
   return step === 'get' && range > 0 ? KIND.RANGE : (KINDS[step] ?? KIND.REFUSED)
 }
@@ -63,19 +60,16 @@ function directBuffer(): Buffer {
   return aligned
 }
 
-/** Counts the kinds of files that lanes of this thread keep open. */
-let owners = 0
+/** The last owner that this thread has given out. An owner stands for the files of one collection, opened for reading or for writing. */
+let lastOwner = 0
 
-/**
- * The store for the files below one folder. It writes operations as requests into a lane's queue, and lists, reads and removes files and
- * folders on the calling thread.
- */
+/** The files below one folder. `write` puts an operation into a lane's queue; the other methods work on the calling thread. */
 export class FileStore implements QueueStore {
   readonly base: string
   readonly hasFolders = true
   readonly #root: string
   readonly #folders: Folders
-  /** By collection, for reading and for writing. */
+  /** Two for each collection: for reading and for writing. A lane finds a file that it keeps open by its owner and its number. */
   readonly #owners = new Map<number, number>()
   readonly #flags: number
   readonly #onListing: (() => void) | undefined
@@ -92,6 +86,7 @@ export class FileStore implements QueueStore {
       throw new IoError('BAD_URI', `Cannot use ${base}: this system has no O_DIRECT`)
   }
 
+  /** Writes an operation as the request in `slot`: first its sizes and flags, then its folder and names. */
   write(op: Operation, queue: RequestQueue, slot: number): void {
     const { words, times } = queue
     const { ref, step, range, renaming } = op
@@ -111,6 +106,7 @@ export class FileStore implements QueueStore {
     if (op.verifies && op.variant !== UNKNOWN_VARIANT) flags |= FLAG.EXACT
     if (op.verifies || step === 'put' || step === 'write') writeContents(op, this.base, words, word)
     words[word + REQUEST_WORD.KIND] = kind | (flags << UPPER_HALF)
+
     if (step === 'close') return
     // A cleanup names a folder by its path.
     if (step === 'rmdir' && ref.file === '') this.#writeFolder(op, queue, slot, ref.dir)
@@ -124,10 +120,12 @@ export class FileStore implements QueueStore {
     times[at + REQUEST.OFFSET] = op.offsetIn(size) + (op.region?.offset ?? 0)
     times[at + REQUEST.LENGTH] = size < 0 ? op.range : Math.min(op.range, size)
     times[at + REQUEST.PICK] = op.pick
-    if (number < 0 || op.isPiece) return
-    // The file stays open. Owners below 0 are those of the lane's load.
+    const staysOpen = number >= 0 && !op.isPiece
+    if (!staysOpen) return
+
+    // Owners below 0 are those of the lane's load.
     const key = 2 * collectionIndex + (op.step === 'write' ? 1 : 0)
-    if (!this.#owners.has(key)) this.#owners.set(key, ++owners)
+    if (!this.#owners.has(key)) this.#owners.set(key, ++lastOwner)
     words[2 * at + REQUEST_WORD.OWNER] = this.#owners.get(key) ?? 0
     times[at + REQUEST.NUMBER] = number
   }
@@ -148,6 +146,7 @@ export class FileStore implements QueueStore {
     return held
   }
 
+  /** Names the folder `dir` as an entry of its parent, and stops holding it open. */
   #writeFolder(op: Operation, queue: RequestQueue, slot: number, dir: string): void {
     const parent = parentFolderOf(dir)
     this.#folders.forget(this.#root + dir)
@@ -161,10 +160,7 @@ export class FileStore implements QueueStore {
     this.#folders.leave(held)
   }
 
-  /**
-   * Closes the open folders that an operation's error casts doubt on: a folder may have been removed, or belong to a mount that was
-   * replaced.
-   */
+  /** Closes the open folders that an error casts doubt on: a folder may have been removed, or its mount replaced. */
   forgetFolders({ ref, error }: Operation): void {
     if (error instanceof IoError) return
     if (['ENOENT', 'EEXIST', 'ENOTEMPTY', 'ENOTDIR'].includes(codeOf(error))) this.#folders.forget(this.#root + ref.dir)
@@ -198,7 +194,7 @@ export class FileStore implements QueueStore {
     orElse(() => this.remove(ref), undefined)
   }
 
-  /** Folders whose names begin with `start`, as paths below the base. Their subfolders come before them. */
+  /** Yields the base's folders whose names begin with `start`, each after its subfolders, as paths below the base. `dir` is for recursion. */
   *foldersCalled(start: string, dir = '', onProgress?: () => void): Iterable<string> {
     const names: string[] = []
     for (const { kind, name } of this.#entriesOf(dir, dir !== '')) {
@@ -235,7 +231,10 @@ export class FileStore implements QueueStore {
     }
   }
 
-  /** Yields the paths of all files below `dir`, in batches. Links aren't followed; their paths are added to `links`. */
+  /**
+   * Yields the paths of all files below `dir`, in batches. Links aren't followed; their paths are added to `links`, and a batch may be
+   * empty so that the caller gets to handle them.
+   */
   *walk(dir: string, links?: string[], guide?: WalkGuide): Iterable<readonly string[]> {
     const folders = [dir]
     for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
@@ -251,7 +250,8 @@ export class FileStore implements QueueStore {
           else folders.push(path)
         } else if (entry.kind === 'file') batch.push(folder + entry.name)
         else if (entry.kind === 'link') links?.push(folder + entry.name)
-        if (batch.length === BATCH || (entry.kind === 'link' && (links?.length ?? 1) % BATCH === 0)) {
+        const hasBatchOfLinks = entry.kind === 'link' && links !== undefined && links.length % BATCH === 0
+        if (batch.length === BATCH || hasBatchOfLinks) {
           yield batch
           batch = []
         }

@@ -46,15 +46,14 @@ export interface HeldFolder {
   isForgotten: boolean
 }
 
-/**
- * Opens folders, checks that this node may use them, and keeps them open. Files are opened through the open folder, so a symbolic link put
- * into the path later has no effect.
- */
+/** The open folders of one thread. To keep one open, raise its `users`, and call `leave` afterwards. */
 export class Folders {
   readonly #containment: Containment
   readonly #heldMax: number
   readonly #held = new Map<string, HeldFolder>()
+  /** Whether the system tells where an open folder is. Otherwise no folder stays open, and each use checks its path again. */
   readonly canHold: boolean
+  /** The folder of the last `hold`, which saves most look-ups in `#held`. */
   #lastFolder = ''
   #last: HeldFolder | null = null
 
@@ -65,10 +64,7 @@ export class Folders {
     this.canHold = canHold
   }
 
-  /**
-   * Opens `folder`, an absolute path with a slash at its end; creates it first if asked to. Throws IoError NOT_ALLOWED, or a
-   * system error (ENOENT, …).
-   */
+  /** Opens `folder`, an absolute path that ends with a slash. Throws IoError NOT_ALLOWED, or a system error such as ENOENT. */
   hold(folder: string, create: boolean): HeldFolder {
     if (this.#lastFolder === folder && this.#last !== null && this.canHold) return this.#last
     const held = this.#held.get(folder)
@@ -84,33 +80,25 @@ export class Folders {
 
   #open(folder: string, create: boolean): HeldFolder {
     try {
-      return this.#judge(folder)
+      return this.#openChecked(folder)
     } catch (error) {
       if (codeOf(error) === 'ENOTDIR') checkNotBelowDevice(`file://${folder}`, resolvePath(folder))
       if (!create || codeOf(error) !== 'ENOENT') throw error
     }
     checkOutsideDev(`file://${folder}`)
     this.#make(folder)
-    return this.#judge(folder)
+    return this.#openChecked(folder)
   }
 
   /** Opens first and then asks where the folder is, so nothing can change in between. */
-  #judge(folder: string): HeldFolder {
-    if (!this.canHold) {
-      const before = statSync(fsPath(folder))
-      const resolved = resolvePath(folder)
-      this.#check(folder, resolved)
-      const identity = identityOf(resolved)
-      if (identity !== `${before.dev} ${before.ino}`)
-        throw refusal(`file://${folder}`, `file://${resolved}`, this.#containment)
-      closeSync(openSync(fsPath(resolved), FOLDER_FLAGS))
-      return newlyHeld(-1, asFolder(resolved), identity)
-    }
+  #openChecked(folder: string): HeldFolder {
+    if (!this.canHold) return this.#checkByPath(folder)
+
     const fd = openSync(fsPath(folder), FOLDER_FLAGS)
     try {
       const place = decodeName(openPlaces()?.of(fd) ?? readlinkSync(`/proc/self/fd/${fd}`, 'buffer'))
       checkNotRemoved(folder, fd, place)
-      this.#check(folder, place)
+      this.#allowedRoot(folder, place)
       return newlyHeld(fd, openPlaces()?.areUsable === false ? asFolder(place) : `/proc/self/fd/${fd}/`, '')
     } catch (error) {
       closeSync(fd)
@@ -118,7 +106,20 @@ export class Folders {
     }
   }
 
-  #check(folder: string, resolved: string): string {
+  /** For systems that can't hold folders: checks where the path leads, and that it has led to the same folder all the while. */
+  #checkByPath(folder: string): HeldFolder {
+    const before = statSync(fsPath(folder))
+    const resolved = resolvePath(folder)
+    this.#allowedRoot(folder, resolved)
+    const identity = identityOf(resolved)
+    if (identity !== `${before.dev} ${before.ino}`)
+      throw refusal(`file://${folder}`, `file://${resolved}`, this.#containment)
+    closeSync(openSync(fsPath(resolved), FOLDER_FLAGS))
+    return newlyHeld(-1, asFolder(resolved), identity)
+  }
+
+  /** Returns the allowed folder that contains `resolved`. Throws IoError NOT_ALLOWED if there is none. */
+  #allowedRoot(folder: string, resolved: string): string {
     const root = allowedRoot(this.#containment, resolved)
     if (root === null) throw refusal(`file://${folder}`, `file://${resolved}`, this.#containment)
     return root
@@ -128,7 +129,7 @@ export class Folders {
   #make(folder: string): void {
     const plain = folder.replace(/\/+$/, '')
     const resolved = resolvePath(plain)
-    const root = this.#check(folder, resolved)
+    const root = this.#allowedRoot(folder, resolved)
     if (resolved === root) {
       makeWithParents(root)
       return
@@ -212,6 +213,7 @@ interface OpenPlaces {
   readonly areUsable: boolean
 }
 
+/** Undefined before the first look; null if the system doesn't tell. */
 let knownPlaces: OpenPlaces | null | undefined
 
 function openPlaces(): OpenPlaces | null {
@@ -231,14 +233,14 @@ function findOpenPlaces(): OpenPlaces | null {
     // Deno may not look there, but the C module may.
   }
   const library = native()
-  if (library === null || library.placeOf(-1, place) < 0) return null
+  if (library === null || library.placeOf(-1, pathBuffer) < 0) return null
   const read = (fd: number): Buffer => {
-    const length = library.placeOf(fd, place)
+    const length = library.placeOf(fd, pathBuffer)
     if (length < 0) throw new IoError('NOT_REACHABLE', 'The path of an open folder is hidden')
-    return place.subarray(0, length)
+    return pathBuffer.subarray(0, length)
   }
   return { of: read, areUsable: false }
 }
 
 /** Linux allows no longer paths. */
-const place = Buffer.alloc(4096)
+const pathBuffer = Buffer.alloc(4096)

@@ -6,7 +6,8 @@ import { isRemote } from '../../shared/uri.ts'
 import type { StoreOptions } from '../../work/store-options.ts'
 import { untilAnswering } from '../system/answering.ts'
 import { checkAllowed } from '../system/containment.ts'
-import { RemoteProbe, type StorageAccess } from './remote.ts'
+import type { StorageAccess } from './remote.ts'
+import { RemoteProbe } from './remote-probe.ts'
 
 /**
  * Returns the bytes of the object at `path` below the folder `base`. Null if it is missing, or if the storage doesn't tell within `ms`: the

@@ -43,17 +43,19 @@ const NO_FAILURES: ReadonlyMap<string, unknown> = new Map()
 
 /** Holds one operation of a lane: what to do on which object, and afterwards its times and its outcome. A lane reuses these objects. */
 export class Operation {
+  // What to do.
   step: Step = 'stat'
   readonly ref = new ObjectRef()
   store: Store | null = null
   /** Null in prepares and cleanups, and for the repeats after a load. */
   action: Purpose | null = null
-  /** Bytes to put. */
+  /** Bytes to put; in other steps, the size of the object, or -1 if that is unknown. */
   size = 0
   /** Bytes to read or write at some place in the object; 0 reads all of it. */
   range = 0
-  /** That place; -1 if `pick` chooses it, from 0 to 1. */
+  /** That place, in bytes; -1 if `pick` chooses it. */
   offset = -1
+  /** From 0 to 1: chooses one of the whole ranges that the object has. */
   pick = 0
   /** Null for files and objects. `offset` counts from the start of the region. */
   region: DeviceFile | null = null
@@ -68,13 +70,14 @@ export class Operation {
   possibleSizes: readonly SizeSpec[] | undefined
   /** Leaves an object that has the right size. */
   keeps = false
+  /** On object storage: the size of the parts in which the object is sent or read. Null if the op names none. */
   partBytes: number | null = null
   options: OpOptions | undefined
   /** `copy`: the new object. */
   copy: { readonly store: Store; readonly name: string } | null = null
-  /** See WorkloadOp. */
+  /** True: syncs the file after each write or put. `end`: once, before the file is closed. */
   syncs: boolean | 'end' = false
-  /** See WorkloadOp. 0: the default. */
+  /** Bytes of each system call in a get or put of a whole file. 0: the default. */
   callBytes = 0
   /** A put gives the file this size without writing it; -1: it writes. */
   sparseBytes = -1
@@ -117,6 +120,7 @@ export class Operation {
   /** The time was up before the next attempt. */
   isCalledOff = false
 
+  // What came of it.
   /** Bytes, a size or a count. */
   answer = 0
   /** The object was there, see `keeps`. */
@@ -150,15 +154,15 @@ export class Operation {
 
   /** Where its range begins in an object of this size. */
   offsetIn(size: number): number {
-    return this.offset >= 0
-      ? this.offset
-      : Math.floor(this.pick * Math.max(0, Math.floor(size / this.range))) * this.range
+    if (this.offset >= 0) return this.offset
+
+    const wholeRanges = Math.max(0, Math.floor(size / this.range))
+    return Math.floor(this.pick * wholeRanges) * this.range
   }
 
   /** Whether an operation that has ended took too long. A call on files can't be cut off, so it is judged afterwards. */
   isOverdue(limits: TimeLimits): boolean {
-    const { silenceMs = SILENCE_MS } = limits
-    const { opTimeoutMs } = limits
+    const { silenceMs = SILENCE_MS, opTimeoutMs } = limits
     const ms = this.endedAt - this.begunAt
     if (opTimeoutMs !== undefined) return ms > opTimeoutMs
 
@@ -167,6 +171,7 @@ export class Operation {
     return !wasWatched && ms - this.movingMs > silenceMs
   }
 
+  /** The operation's store. Throws if no object was chosen. */
   get at(): Store {
     if (this.store === null) throw new TypeError('No object was chosen')
     return this.store

@@ -1,9 +1,7 @@
 /** The access to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
-import { addAbortListener } from 'node:events'
-import { codeOf, IoError, messageOf, orElse } from '../../shared/io-errors.ts'
+import { codeOf, IoError, orElse } from '../../shared/io-errors.ts'
 import { type RemoteScheme, SERVICES, type ServiceTraits } from '../../shared/schemes.ts'
-import { unlessAborted } from '../../shared/system/at-most.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { SILENCE_MS } from '../../work/progress.ts'
 import { type AgentCause, causeOf } from '../../work/results/causes.ts'
@@ -11,17 +9,13 @@ import { hasProfiles, remoteSchemeOf, schemesOf } from '../../work/services.ts'
 import { credentialsIn } from '../../work/store-options.ts'
 import type { Containment, StoreOptions } from '../../work/types.ts'
 import { within } from '../system/clock.ts'
-import { closing } from '../system/disposables.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
 import { type Keeper, keeperForRenewal, keeperForStart } from './http/kept-credentials.ts'
-import type { LagTest } from './http/listing-lag.ts'
 import { Persistence } from './http/persistence.ts'
-import type { ProbedWrites } from './http/probe.ts'
 import { namesProxy, proxyVariable, readProxySettings } from './http/proxy.ts'
 import type { Choice, Server, Service } from './http/service.ts'
 import type { HttpStore } from './http/store.ts'
-import { ObjectRef } from './types.ts'
 
 const CLIENTS: Readonly<Record<RemoteScheme, () => Promise<{ readonly service: Service }>>> = {
   s3: () => import('./s3/mod.ts'),
@@ -30,9 +24,7 @@ const CLIENTS: Readonly<Record<RemoteScheme, () => Promise<{ readonly service: S
 }
 
 /** For one request of a validation, or about a lock or a data set. */
-const SMALL_REQUEST_MS = 10_000
-/** Less than the time for which an abort waits for an agent's report. */
-const CANCELLED_PROBE_MS = 3000
+export const SMALL_REQUEST_MS = 10_000
 
 /** One entry for each service and set of credentials. Plain data, which is only passed to lane threads. */
 export type RemoteSettings = readonly {
@@ -70,7 +62,7 @@ export async function readSettings(
     const proxy = readProxySettings(isUsed)
     const own = uris.filter((uri) => remoteSchemeOf(uri) === scheme)
     for (const choice of choicesFor(own, endpoint, options).map((one) => ({ ...one, proxy, vmIdentity }))) {
-      const keeper = keeperForStart(nameOf({ scheme, choice }), signal)
+      const keeper = keeperForStart(credentialsKey({ scheme, choice }), signal)
       const withLimit: Keeper = (ask) => keeper(() => within(SILENCE_MS, ask(), signal).catch(explainSilence))
       settings.push({ scheme, choice, access: { ...(await service.read(choice, withLimit)), insecure, proxy } })
     }
@@ -82,14 +74,17 @@ export async function readSettings(
 export type Identity = Pick<RemoteSettings[number], 'scheme' | 'choice'>
 
 /** Equal for all stages that use the same credentials. Google's only come with a project if that is needed for a new bucket. */
-function nameOf({ scheme, choice: { profile, vmIdentity, options } }: Identity): string {
+function credentialsKey({ scheme, choice: { profile, vmIdentity, options } }: Identity): string {
   return JSON.stringify([scheme, profile, vmIdentity === true, scheme === 'gs' && options.createBucket !== undefined])
 }
 
 /** By identity. All threads of a stage ask at the same moment, and some refresh tokens only work once. */
 const renewals = new Map<string, Promise<Access>>()
 
-/** While this thread measures requests, it hands all its renewals to one of these, also those for lock files. */
+/**
+ * Functions that renew credentials on another thread. While there is one, it gets all renewals of this thread, also those for lock
+ * files: this thread is measuring requests then.
+ */
 export const renewalHelpers: Set<(identity: Identity) => Promise<Access>> = new Set()
 
 /** Fetches fresh credentials and settings for one identity. Calls for the same identity share a renewal that is under way. */
@@ -99,7 +94,7 @@ export function renewAccess({ scheme, choice }: Identity): Promise<Access> {
   if (running !== undefined) return running
 
   const [helper] = renewalHelpers
-  const keeper = keeperForRenewal(nameOf({ scheme, choice }))
+  const keeper = keeperForRenewal(credentialsKey({ scheme, choice }))
   const reading = helper?.({ scheme, choice }) ?? CLIENTS[scheme]().then(({ service }) => service.read(choice, keeper))
   const renewal = within(SILENCE_MS, reading).finally(() => renewals.delete(key))
   renewals.set(key, renewal)
@@ -129,10 +124,7 @@ export interface StorageAccess {
   readonly closing?: AbortSignal
 }
 
-/**
- * Finds the credentials and the connection settings for these URIs of object storage, as `readSettings` does, with what this node's
- * operator has chosen.
- */
+/** Like `readSettings`, with what this node's operator has chosen. */
 export async function settingsFor(
   uris: readonly string[],
   { containment, endpoint, openUploads, expiry, closing }: StorageAccess,
@@ -196,10 +188,7 @@ export async function impliedClouds(
 export interface Remote {
   /** `profile` null: the agent's usual credentials. Default: the first of the settings. Sends nothing yet. */
   open(base: string, profile?: string | null): HttpStore
-  /**
-   * Looks up the servers of the stores that are open, so that no request waits for that. Resolves with the error for a name that has no
-   * address, else with null.
-   */
+  /** Looks up the servers of the open stores, so that no request waits for that. Returns the error for a name without an address. */
   lookUp(): Promise<IoError | null>
   /** Divides this many connections among the servers of the stores that are open. The requests report any failure. */
   connect(count: number): Promise<void>
@@ -219,10 +208,7 @@ export interface RemoteOptions extends Partial<Watch> {
   readonly signal?: AbortSignal | undefined
 }
 
-/**
- * Creates a client for each service and profile in the settings, and returns a Remote that opens their stores. It first renews credentials
- * that may be stale. Close it when the stage ends.
- */
+/** Creates a client for each entry of the settings, and renews credentials that may be stale. Close it when the stage ends. */
 export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
   const { timeoutMs = null, onRepeat = () => {}, retries = true, renew = renewAccess, signal, ...watch } = options
   const { ServiceClient } = await import('./http/client.ts')
@@ -267,118 +253,11 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
   }
 }
 
-/**
- * Opens the clients for a few small requests outside a load. Each may take `timeoutMs`, and is repeated while the storage is busy. The
- * `persistence` counts the answers.
- */
+/** Opens clients for a few small requests outside a load, which are repeated while the storage is busy. `persistence` counts answers. */
 export async function openForFewRequests(
   settings: RemoteSettings,
   { timeoutMs = SMALL_REQUEST_MS, signal }: { readonly timeoutMs?: number; readonly signal?: AbortSignal } = {},
 ): Promise<Remote & { readonly persistence: Persistence }> {
   const persistence = new Persistence({ limitMs: SMALL_REQUEST_MS, isLimitFixed: true })
   return { ...(await openRemote(settings, { persistence, timeoutMs, signal })), persistence }
-}
-
-/**
- * Checks that folders on object storage can be read or written, with each set of credentials, and creates missing buckets if the plan asks
- * for that. It checks one folder after another, until the signal is aborted.
- */
-export class RemoteProbe {
-  readonly #access: StorageAccess
-  readonly #options: StoreOptions
-  readonly #signal: AbortSignal
-  readonly #timeoutMs: number
-  /** By service and profiles. */
-  readonly #settings = new Map<string, RemoteSettings>()
-  /** What users should know about the buckets that were created. */
-  readonly notes: AgentCause[] = []
-
-  /** `opTimeoutMs` can only give requests more time. */
-  constructor(access: StorageAccess, options: StoreOptions, signal: AbortSignal, opTimeoutMs = 0) {
-    this.#timeoutMs = Math.max(SMALL_REQUEST_MS, opTimeoutMs)
-    this.#access = access
-    this.#options = options
-    this.#signal = signal
-  }
-
-  /** A probe whose requests also have these headers. */
-  withHeaders(headers: StoreOptions['headers']): RemoteProbe {
-    const options = { ...this.#options, headers: { ...this.#options.headers, ...headers } }
-    return new RemoteProbe(this.#access, options, this.#signal, this.#timeoutMs)
-  }
-
-  /** Checks that a folder can be read: see `probeReads`. Throws IoError if there are no credentials, no bucket, no access or no server. */
-  async checkReads(folder: string, sample: string | null): Promise<void> {
-    const { probeReads } = await import('./http/probe.ts')
-    await this.createBucket(folder)
-    await this.#visit(folder, (store) => probeReads(store, sample))
-  }
-
-  /**
-   * Checks that a folder can be written (see `probeWrites`), and throws as `checkReads` does. It writes no further probe after one that
-   * stays.
-   */
-  async checkWrites(folder: string, name: string): Promise<ProbedWrites> {
-    const { probeWrites } = await import('./http/probe.ts')
-    await this.createBucket(folder)
-    let probed: ProbedWrites = { kept: null, isVersioned: false }
-    const probe = async (store: HttpStore): Promise<void> => {
-      this.#signal.throwIfAborted()
-      if (probed.kept === null) probed = await probeWrites(store, name)
-    }
-    await this.#visitToWrite(folder, probe)
-    return probed
-  }
-
-  /** Waits until the folder's listing has caught up with its puts, and tells whether it has: see `catchesUp`. */
-  async catchesUp(folder: string, test: Omit<LagTest, 'signal'>): Promise<boolean> {
-    const { catchesUp } = await import('./http/listing-lag.ts')
-    let isFresh = true
-    await this.#visitToWrite(folder, async (store) => {
-      this.#signal.throwIfAborted()
-      isFresh &&= await catchesUp(store, { ...test, signal: this.#signal })
-    })
-    return isFresh
-  }
-
-  /** Returns the bytes of the object at `path` below the folder. Throws IoError, such as NOT_FOUND. */
-  async sizeOf(folder: string, path: string): Promise<number> {
-    let bytes = 0
-    await this.#visit(folder, async (store) => {
-      bytes = await store.findSize(ObjectRef.named(path))
-    })
-    return bytes
-  }
-
-  /** Creates the folder's bucket if it is missing and the plan asks for that. */
-  async createBucket(folder: string): Promise<void> {
-    if (this.#options.createBucket === undefined) return
-    const { provideBucket } = await import('./http/probe.ts')
-    await this.#visit(folder, (store) => provideBucket(store, (note) => this.notes.push(note)))
-  }
-
-  /** No cleanup knows the objects of a probe, so a cancelled one gets time to delete them. */
-  async #visitToWrite(folder: string, action: (store: HttpStore) => Promise<void>): Promise<void> {
-    const overdue = new AbortController()
-    using _listener = addAbortListener(this.#signal, () => {
-      setTimeout(() => overdue.abort(this.#signal.reason), CANCELLED_PROBE_MS).unref()
-    })
-    await this.#visit(folder, action, overdue.signal)
-  }
-
-  async #visit(folder: string, action: (store: HttpStore) => Promise<void>, signal = this.#signal): Promise<void> {
-    const key = JSON.stringify([remoteSchemeOf(folder), credentialsIn(this.#options, folder)])
-    const reading = (): Promise<RemoteSettings> => settingsFor([folder], this.#access, this.#options)
-    const settings = this.#settings.get(key) ?? (await unlessAborted(this.#signal, reading()))
-    this.#settings.set(key, settings)
-    for (const one of settings) {
-      using remote = closing(await openForFewRequests([one], { timeoutMs: this.#timeoutMs, signal }))
-      try {
-        await action(remote.open(folder))
-      } catch (error) {
-        if (one.choice.profile === null || !(error instanceof IoError)) throw error
-        throw new IoError(error.code, `With profile "${one.choice.profile}": ${messageOf(error)}`, { cause: error })
-      }
-    }
-  }
 }

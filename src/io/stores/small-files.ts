@@ -27,7 +27,7 @@ const IN_PLACE = constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOC
 export interface SmallFile {
   /** The first line. Null if the file is there but can't be read. */
   readonly text: string | null
-  /** The line that was written with it. Empty if there is none. */
+  /** A second line of text, which `touch` may change. Empty if there is none. */
   readonly holder: string
   /** Changes with each write and touch. */
   readonly stamp: string
@@ -54,10 +54,7 @@ export interface SmallFiles {
   close(): void
 }
 
-/**
- * Opens a folder on a file system or in a bucket for reading and writing small text files, such as locks and markers. Throws if the folder
- * isn't allowed, or doesn't exist on a file system.
- */
+/** Opens a folder for files such as locks and markers. Throws if the folder isn't allowed, or doesn't exist on a file system. */
 export async function openSmallFiles(
   uri: string,
   access: StorageAccess,
@@ -90,7 +87,7 @@ class OnFileSystem implements SmallFiles {
     this.#folder = folder
   }
 
-  /** A command of the plan may have put a link to another place there. */
+  /** Returns a file's path. Throws ENOENT if the folder leads elsewhere now: a command of the plan may have put a link there. */
   async #pathOf(name: string): Promise<string> {
     const real = await realpath(this.#folder)
     this.answers++
@@ -206,7 +203,10 @@ class InBucket implements SmallFiles {
   readonly close: () => void
   /** The version that this agent has written last, by name, if the storage tells. */
   readonly #versions = new Map<string, string | undefined>()
-  /** `stuck`: the storage has refused to delete an old version, so further touches would pile up. */
+  /**
+   * Whether touches leave old versions. `none`: a look has found none, so no further touch looks. `stuck`: the storage has refused to
+   * delete one, so touches write nothing any more: their versions would pile up.
+   */
   #history: 'possible' | 'none' | 'stuck' = 'possible'
 
   constructor(store: HttpStore, persistence: Persistence, close: () => void) {

@@ -40,7 +40,7 @@ export class ObjectRef {
   #names: Names | null = null
   #dir = ''
   #name = ''
-  #located = true
+  #hasName = true
 
   /** Returns a ref to the object with this path below a store's base. */
   static named(path: string): ObjectRef {
@@ -65,7 +65,7 @@ export class ObjectRef {
     this.#names = names
     this.collectionIndex = collectionIndex
     this.number = number
-    this.#located = false
+    this.#hasName = false
   }
 
   /** Points to any other object, by its name. */
@@ -74,7 +74,7 @@ export class ObjectRef {
     this.number = -1
     this.#dir = dir
     this.#name = name
-    this.#located = true
+    this.#hasName = true
   }
 
   /** The same, by its path below the store's base. */
@@ -91,30 +91,31 @@ export class ObjectRef {
     this.#names = from.#names
     this.#dir = from.#dir
     this.#name = from.#name
-    this.#located = from.#located
+    this.#hasName = from.#hasName
   }
 
   /** Relative to the store's base: '' or with a slash at its end. */
   get dir(): string {
-    if (!this.#located) this.#locate()
+    if (!this.#hasName) this.#locate()
     return this.#dir
   }
 
   get file(): string {
-    if (!this.#located) this.#locate()
+    if (!this.#hasName) this.#locate()
     return this.#name
   }
 
   #locate(): void {
-    place.dir = ''
-    this.#names?.locate(this.number, place)
-    this.#dir = place.dir
-    this.#name = place.name
-    this.#located = true
+    scratch.dir = ''
+    this.#names?.locate(this.number, scratch)
+    this.#dir = scratch.dir
+    this.#name = scratch.name
+    this.#hasName = true
   }
 }
 
-const place: ObjectPath = { dir: '', name: '' }
+/** `Names.locate` writes into it, so that finding a name allocates no object. */
+const scratch: ObjectPath = { dir: '', name: '' }
 
 /** One thread's view of one base URI. */
 export interface Store {
@@ -133,10 +134,7 @@ export interface Store {
   removeHidden?(owned: Owned): Promise<void>
   /** Removes the base's own folder and those above it, `levels` in all, if the service has folders and they are empty. */
   removeBase?(levels: number): Promise<void>
-  /**
-   * All objects below `dir` in batches, as paths relative to the base. On object storage, `dir` may be any start of a path. `links` gets
-   * the paths of symbolic links.
-   */
+  /** Yields the paths below `dir` in batches, relative to the base. On object storage, `dir` may be any prefix. Links go to `links`. */
   walk(dir: string, links?: string[]): Iterable<readonly string[]> | AsyncIterable<readonly string[]>
   /** The object's URI, for messages. */
   describe(ref: ObjectRef): string

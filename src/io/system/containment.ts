@@ -1,4 +1,9 @@
-/** Decides which places this node may use. The operator sets them, not the plan. Paths are resolved before they are checked. */
+/**
+ * Decides which places this node may use. The operator sets them, not the plan. Paths are resolved before they are checked.
+ *
+ * With `--allow`, a node may use only the places named there, and may destroy any data in them. Without it (`isDefault`), a node has the
+ * default folders and may only destroy what the plan owns; if it was started for one plan, it also has that plan's places (`planPlaces`).
+ */
 
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import os from 'node:os'
@@ -57,7 +62,7 @@ const isLink = (place: string): boolean => orElse(() => lstatSync(place).isSymbo
  */
 export function narrowed(containment: Containment, places: readonly string[]): Containment {
   const allow = places.filter(
-    (place) => !place.startsWith('file://') || allowedRoot(containment, place.slice(7)) !== null,
+    (place) => !place.startsWith('file://') || allowedRoot(containment, place.slice('file://'.length)) !== null,
   )
   return { ...containment, allow, ownOnly: true }
 }
@@ -76,10 +81,7 @@ export function allowedRoot(containment: Containment, resolved: string): string 
   return roots.find((root) => root === '/' || resolved === root || resolved.startsWith(`${root}/`)) ?? null
 }
 
-/**
- * Checks that this node may use a URI. Throws IoError NOT_ALLOWED, with the flag that would allow it, or BAD_URI. `null:` is always
- * allowed.
- */
+/** Throws IoError BAD_URI, or NOT_ALLOWED with the flag to add, unless this node may use a URI. `null:` is always allowed. */
 export function checkAllowed(uri: string, containment: Containment): void {
   const { scheme, path: place } = parseUri(uri)
   if (scheme === 'null') return
@@ -131,10 +133,7 @@ export function isOrdinaryFolder(place: string): boolean {
   return /^\/dev\/(?!disk(\/|$))/.test(folder) && orElse(() => isMounted() || hasOnlyFiles(), false)
 }
 
-/**
- * Checks a folder in which something is to be created or changed, and throws IoError NOT_ALLOWED if it leads into /dev. Ordinary folders
- * there, such as /dev/shm, pass.
- */
+/** For a folder that is to be changed: throws IoError NOT_ALLOWED if it leads into /dev. Ordinary folders such as /dev/shm pass. */
 export function checkOutsideDev(uri: string): void {
   const place = kindOf(uri) === 'files' ? devicePath(resolveUri(uri)) : null
   if (place === null || isOrdinaryFolder(place)) return
@@ -166,11 +165,11 @@ export function checkLoss(loss: Loss, containment: Containment): void {
   const { uri, what, needs } = loss
   const { planPlaces } = containment
   if (kindOf(uri) === 'files') checkNotBelowDevice(uri)
-  // With --allow, only the places named there may be used.
+  // With --allow, only the places named there may be used. So the advice also names those that are allowed without it.
   const named = planPlaces ?? containment.allow.filter((place) => isAllowed(uri, { allow: [place], allowExec: false }))
   const wanted = [...(needs === undefined ? [] : [needs]), ...named]
-  const isWanted = isAllowed(uri, { allow: wanted, allowExec: false })
-  const flags = [...new Set([...(isWanted ? [] : [resolveUri(uri)]), ...wanted])].map((place) => `--allow ${place}`)
+  const isCovered = isAllowed(uri, { allow: wanted, allowExec: false })
+  const flags = [...new Set([...(isCovered ? [] : [resolveUri(uri)]), ...wanted])].map((place) => `--allow ${place}`)
   const how = planPlaces === undefined ? 'restart this node with' : 'add'
   throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, ${how} ${flags.join(' ')}`)
 }

@@ -12,18 +12,13 @@ import { cpuGroups, quotaOf, type ReadText, throttledShare } from './cgroups.ts'
 /** Reads a file as text. Returns '' if the system doesn't have the file, or hides it. */
 export const readTextOrEmpty: ReadText = (file) => orElse(() => readFileSync(file, 'utf8'), '')
 
-/**
- * How many CPUs this process may use: those of its affinity and cpuset, or its CPU quota if that is less. A quota may be a fraction,
- * such as 0.5.
- */
+/** How many CPUs this process may use: those of its affinity and cpuset, or its quota, such as 0.5, if that is less. */
 export function usableCpus(read: ReadText = readTextOrEmpty): number {
-  const cpus = allowedOf(readCores(read), read)?.length ?? orElse(os.availableParallelism, 1)
+  const cpus = allowedCpus(readCores(read), read)?.length ?? orElse(os.availableParallelism, 1)
   return Math.min(cpus, quotaOf(cpuGroups(read)) ?? cpus)
 }
 
-/**
- * Returns the host's memory in bytes, or the limit of this process's control group if that is less. Infinite if the runtime tells neither.
- */
+/** Returns the host's memory in bytes, or the control group's limit if that is less. Infinite if the runtime tells neither. */
 export function usableMemory(): number {
   const limits = [() => os.totalmem(), () => process.constrainedMemory()].map((read) => orElse(read, 0))
   return Math.min(...limits.filter((bytes) => bytes > 0))
@@ -55,7 +50,7 @@ export function measureRoom(read: ReadText = readTextOrEmpty, clock = (): number
   const [cores, groups, at] = [readCores(read), cpuGroups(read), clock()]
   return () => {
     const [coresAfter, groupsAfter, ms] = [readCores(read), cpuGroups(read), clock() - at]
-    const allowed = allowedOf(coresAfter, read)
+    const allowed = allowedCpus(coresAfter, read)
     return {
       cpus: allowed?.length ?? null,
       hostCpus: coresAfter.size === 0 ? null : coresAfter.size,
@@ -104,7 +99,7 @@ export function cpuTimesBetween(from: Cores, to: Cores): Pick<CoreTimes, 'user' 
   return user === null || system === null || iowait === null ? null : { user, system, iowait }
 }
 
-/** Null if no tick has passed. */
+/** Returns the share of the time of `cpus` between two readings that counts as `key`, 0..1. Null if no tick has passed. */
 function shareOf(
   key: keyof CoreTimes,
   before: Cores,
@@ -126,9 +121,10 @@ function clamp(share: number): number | null {
 }
 
 /** The numbers of the CPUs that affinity and cpuset leave to this process. Null if the system doesn't say. */
-function allowedOf(cores: Cores, read: ReadText): number[] | null {
+function allowedCpus(cores: Cores, read: ReadText): number[] | null {
   const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(read('/proc/self/status'))?.[1]
   if (list === undefined || cores.size === 0) return null
+  // Such as "0-3,8".
   const ranges = list.split(',').map((range) => range.split('-').map(Number))
   const all = [...cores.keys()]
   const count = ranges.reduce((sum, [first = 0, last = first]) => sum + last - first + 1, 0)

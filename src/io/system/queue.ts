@@ -1,4 +1,7 @@
-/** The JavaScript side of a lane's queue: see native/request.h. */
+/**
+ * The JavaScript side of a lane's queue: see native/request.h. Its memory has three parts: the marks that both sides change (MARK and
+ * MARK_TIME), a request for each slot (REQUEST and REQUEST_WORD), and a file name for each slot.
+ */
 
 import { encodeName } from './names.ts'
 import {
@@ -15,7 +18,7 @@ import {
 import type { SharedSchedule } from './schedule.ts'
 import { systemError } from './system-error.ts'
 
-const PLAIN = /^[ -~]*$/
+const PRINTABLE_ASCII = /^[ -~]*$/
 const SLASH = 47
 const EINVAL = 22
 const ENAMETOOLONG = 36
@@ -30,16 +33,14 @@ interface Times {
   readonly warmUntil?: number
 }
 
-/**
- * A lane's ring of file requests, in memory that JavaScript shares with the thread that performs them. It also starts, resumes and stops
- * the lane.
- */
+/** A lane's ring of requests, shared with the thread that performs them. It also starts, resumes and stops the lane. */
 export class RequestQueue {
   /** The whole memory, as words of 4 bytes, and of 8 bytes. */
   readonly words: Int32Array
   readonly times: Float64Array
-  /** A slot after the queue, for repeating another one. */
+  /** The slot after the ring, for repeating a request. So it is also the length of the ring. */
   readonly extra: number
+  /** Turns the running number of a request into its slot. */
   readonly mask: number
   /** Whether the lane works in a ring: see native/ring.h. */
   readonly isInRing: boolean
@@ -101,9 +102,9 @@ export class RequestQueue {
     return this.times[position] as number
   }
 
-  /** Gives the requests of the load up to `told` back to the lane. */
-  hear(told: number): void {
-    Atomics.store(this.words, MARK.HEARD, told)
+  /** Frees the slots in which a lane has reported requests of its load. `count`: all that JavaScript has read so far. */
+  acknowledge(count: number): void {
+    Atomics.store(this.words, MARK.HEARD, count)
   }
 
   /** Lets a halted lane go on, not before `at`, ms. `halt`: HALT.RUNS, or HALT.AGAIN to perform the request in the extra slot. */
@@ -116,7 +117,7 @@ export class RequestQueue {
     Atomics.store(this.words, MARK.STOP, 1)
   }
 
-  /** Hands over all requests up to `written`. */
+  /** Lets the lane perform the new requests. `written`: all that JavaScript has written so far. */
   offer(written: number): void {
     Atomics.store(this.words, MARK.HEAD, written)
   }
@@ -136,7 +137,8 @@ export class RequestQueue {
   /** Writes a file name, and the new one of a rename. Throws a system error if it can't be one: slashes could lead out of the folder. */
   writeName(slot: number, folder: string, name: string, newName?: string): void {
     let start = this.#nameStart(slot)
-    if (this.#nameBytes > NAME_BYTES) {
+    const holdsWholePaths = this.#nameBytes > NAME_BYTES
+    if (holdsWholePaths) {
       const before = encodeName(folder)
       if (before.length + NAME_BYTES > this.#nameBytes) throw systemError(ENAMETOOLONG, 'open', folder)
       this.#bytes.set(before, start)
@@ -160,7 +162,7 @@ export class RequestQueue {
   /** Returns where the next name may begin. */
   #writeOne(start: number, name: string): number {
     const bytes = this.#bytes
-    const encoded = PLAIN.test(name) ? null : encodeName(name)
+    const encoded = PRINTABLE_ASCII.test(name) ? null : encodeName(name)
     const { length } = encoded ?? name
     if (length > NAME_BYTES_MAX) throw systemError(ENAMETOOLONG, 'open', name)
     for (let i = 0; i < length; i++) {

@@ -14,7 +14,7 @@
 import { mix32 } from '../../work/random.ts'
 import type { RateSpec } from '../../work/types.ts'
 
-/** Only integers can be added atomically, so the schedule counts in these parts of its mean gap. */
+/** Only integers can be added atomically, so the schedule counts time in ticks. A mean gap between two operations has this many. */
 export const TICKS_PER_GAP = 4096
 /** Equal gaps of several agents begin at most this far apart, ms. */
 const SPREAD_MS_MAX = 1000
@@ -30,6 +30,7 @@ const STATE = {
   /** With a rate in bytes: those of all operations so far, and what an object of unknown size is expected to have. */
   BYTES: 2,
   GUESS: 3,
+  /** When `copyFrom` was last called; 0 if never. */
   COPIED_AT_MS: 4,
   LENGTH: 5,
 } as const
@@ -73,7 +74,7 @@ export function newSchedule(options: ScheduleOptions): SharedSchedule {
   return { perSecond: perSecond / TICKS_PER_GAP, meanBytes: guess, arrivals, seed, firstMs, memory }
 }
 
-/** In mean gaps. It depends on the number of the operation and not on its lane, so that a plan has the same times in each run. */
+/** Returns the gap before an operation, in mean gaps. It only depends on the operation's number, so each run has the same times. */
 function randomGap({ arrivals, seed }: Pick<SharedSchedule, 'arrivals' | 'seed'>, number: number): number {
   const fraction = mix32(mix32(number) ^ seed) / 2 ** 32
   return arrivals === 'uniform' ? 2 * fraction : -Math.log(1 - fraction)
@@ -119,6 +120,7 @@ export class Schedule {
     return this.#timeOf(this.#add(STATE.TICKS, this.#gapBefore(number, TICKS_PER_GAP)))
   }
 
+  /** Returns the tick at which the operation is due. The next one is due after all bytes so far, but at least half a mean gap later. */
   #takeBytes(bytes: number): number {
     const number = this.#add(STATE.DRAWN, 1) + 1
     const own = this.#gapBefore(number, bytes)
@@ -132,10 +134,7 @@ export class Schedule {
     }
   }
 
-  /**
-   * Corrects a rate in bytes after an operation has moved other bytes than it has taken. Later ones make up for that, and the guess follows
-   * by an eighth.
-   */
+  /** Corrects a rate in bytes after an operation has `moved` other bytes than it has `taken`. The guess follows by an eighth. */
   settle(taken: number, moved: number): void {
     if (moved === taken) return
     this.#add(STATE.BYTES, moved - taken)
@@ -164,13 +163,15 @@ export class Schedule {
       ticks += this.#gapBefore(drawn + found.length, meanGap)
     }
 
-    const gaps = ((endMs - this.#shared.firstMs) * this.#shared.perSecond) / 1000 - ticks / TICKS_PER_GAP
-    const rest =
-      found.length < BACKLOG_STEPS ? 0 : Math.min(most - found.length, Math.ceil(gaps * (TICKS_PER_GAP / meanGap)))
+    if (found.length < BACKLOG_STEPS) return found
+
+    const gapsLeft = ((endMs - this.#shared.firstMs) * this.#shared.perSecond) / 1000 - ticks / TICKS_PER_GAP
+    const rest = Math.min(most - found.length, Math.ceil(gapsLeft * (TICKS_PER_GAP / meanGap)))
     const slice = Math.ceil(rest / BACKLOG_STEPS)
     for (let first = 0; first < rest; first += slice) {
       const count = Math.min(slice, rest - first)
-      found.push([this.#timeOf(ticks + (first + (count - 1) / 2) * meanGap), count])
+      const middle = first + (count - 1) / 2
+      found.push([this.#timeOf(ticks + middle * meanGap), count])
     }
     return found
   }
@@ -184,7 +185,7 @@ export class Schedule {
     return ticks === 0 ? meanBytes : Math.max(1, ticks / Math.max(1, this.#get(STATE.DRAWN)))
   }
 
-  /** In ticks. */
+  /** Returns the ticks before the operation with this number, if gaps have `mean` ticks on average. */
   #gapBefore(number: number, mean: number): number {
     return Math.round(this.#shared.arrivals === 'fixed' ? mean : mean * randomGap(this.#shared, number))
   }

@@ -120,10 +120,7 @@ export class ThreadLine<Theirs extends Calls> {
   }
 }
 
-/**
- * Starts a thread with this thread's clock, and passes its messages to `line`. If the thread ends, that closes the line with IoError
- * LANE_LOST. The thread must call `takeParentClock`.
- */
+/** Starts a thread for `line`, which must call `takeParentClock`. If it ends, that closes the line with IoError LANE_LOST. */
 export function startThread(entry: URL, options: WorkerOptions, line: ThreadLine<Calls>): Worker {
   const clock = newClockLink()
   const worker = new Worker(entry, { ...options, workerData: { ...options.workerData, clock } })

@@ -2,7 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { PerfLog } from '../../../src/io/engine/meters/samples.ts'
-import { newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
+import { newBoard, newCounts, openBoard } from '../../../src/io/lanes/counters/board.ts'
+import { Recorder } from '../../../src/io/lanes/counters/recorder.ts'
 import { finerSamples } from '../../../src/results/tables/finer-samples.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import { machineInText, machineText } from '../../../src/work/machines/sample-text.ts'

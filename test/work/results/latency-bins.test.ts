@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { latenciesOf } from '../../../src/io/engine/meters/gauge.ts'
-import { newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
+import { newBoard, newCounts, openBoard } from '../../../src/io/lanes/counters/board.ts'
+import { Recorder } from '../../../src/io/lanes/counters/recorder.ts'
 import { OPS } from '../../../src/work/operations.ts'
 import { BIN_BOUNDS_NS } from '../../../src/work/results/latency-bins.ts'
 

@@ -12,7 +12,8 @@ import { hashHex } from '../../../work/random.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { StageContext, StageWork, StoreOptions } from '../../../work/types.ts'
 import type { ProbedWrites } from '../../stores/http/probe.ts'
-import { RemoteProbe, type StorageAccess } from '../../stores/remote.ts'
+import type { StorageAccess } from '../../stores/remote.ts'
+import { RemoteProbe } from '../../stores/remote-probe.ts'
 import { isAllowed } from '../../system/containment.ts'
 
 /**

@@ -14,7 +14,7 @@ import { PutChecker } from '../../engine/plan/put-checker.ts'
 import type { ListedFolders, Stage } from '../../engine/plan/runtime.ts'
 import { permitOf, untilPermitted } from '../../engine/targets/permit.ts'
 import { probeName } from '../../engine/targets/retention.ts'
-import { RemoteProbe } from '../../stores/remote.ts'
+import { RemoteProbe } from '../../stores/remote-probe.ts'
 import { isAllowed } from '../../system/containment.ts'
 import { hasLostProcess } from './denied-listings.ts'
 

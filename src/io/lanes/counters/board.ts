@@ -1,11 +1,14 @@
 /**
  * Shared memory in which a lane counts its operations and the engine reads them at any time. Progress needs no messages, and the
- * results of a lane that hangs aren't lost.
+ * results of a lane that hangs aren't lost. This file has the layout; recorder.ts writes to it.
+ *
+ * A row is a kind of operation in the results, and a bucket is a range of sizes. Few of their combinations occur, so each gets a slot at
+ * its first use. A slot has sums in each lane, and a fine histogram in each thread.
  */
 
-import { BUCKETS, bucketOf } from '../../../work/objects/sizes.ts'
+import { BUCKETS } from '../../../work/objects/sizes.ts'
 import { GROUPS, OPERATIONS, OPS } from '../../../work/operations.ts'
-import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
+import { COARSE_LENGTH, HISTOGRAM_LENGTH } from '../../../work/results/histogram.ts'
 import type { WorkloadOp } from '../../../work/types.ts'
 
 /** The position in GROUPS of each of OPS. */
@@ -56,11 +59,11 @@ export const CONTROL = {
   /** For the `Persistence` of a prepare or a cleanup: requests that have succeeded, and those under way. */
   SUCCESSES: 8,
   UNDER_WAY: 9,
-  /** Names that a prepare or a cleanup has listed, without a sign. */
+  /** Names that a prepare or a cleanup has listed. Read it as an unsigned number. */
   LISTED: 10,
   /** Changes with each folder and name that a thread reads on files. */
   FOLDER_READS: 11,
-  /** They count each `Sign` of the requests: see stores/http/silence. */
+  /** They count each `Sign` of the requests: see stores/http/silence-watch.ts. */
   ANSWERED: 12,
   WAITED: 13,
   GIVEN_UP: 14,
@@ -169,7 +172,6 @@ export const HEAD = {
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */
 export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, UNANSWERED: 4, WAITED_NS: 5, NAMES: 6, LENGTH: 7 } as const
 
-const WARM_SLOT = -1
 const COARSE_OF_LOAD = COARSE_LENGTH * GROUPS.length
 const CACHE_LINE_BYTES = 64
 
@@ -202,30 +204,22 @@ export interface Board {
   readonly coarseOfLoads: readonly Float64Array[]
   /** Those of the lane's own load. */
   readonly coarse: Float64Array
-  /** Counters of 32 bits would overflow within hours on a large host. */
+  /** A histogram for each slot. Counters of 32 bits would overflow within hours on a large host. */
   readonly fine: Float64Array
 }
 
-/**
- * Returns the bytes of one lane's counters (its board), for `slots` combinations of operation and size bucket. They are rounded up to whole
- * cache lines, because neighbouring boards may belong to different threads.
- */
+/** Returns the bytes of one lane's board, in whole cache lines, because neighbouring boards may belong to different threads. */
 export function boardBytes(slots: number): number {
   const bytes = 8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length)
   return Math.ceil(bytes / CACHE_LINE_BYTES) * CACHE_LINE_BYTES
 }
 
-/**
- * Allocates the shared memory for the boards of `lanes` lanes. It is one piece, because thousands of pieces would take long to send to a
- * thread.
- */
+/** Allocates the boards of `lanes` lanes in one piece, because thousands of pieces would take long to send to a thread. */
 export function newBoard(slots: number, lanes = 1): SharedArrayBuffer {
   return new SharedArrayBuffer(lanes * boardBytes(slots))
 }
 
-/**
- * Allocates the shared memory for the latency histograms that all lanes of one thread count in, for `slots` combinations of row and size.
- */
+/** Allocates the latency histograms that all lanes of one thread share. */
 export function newCounts(slots: number, rows = OPS.length, loads = 1): SharedArrayBuffer {
   return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_OF_LOAD * loads + HISTOGRAM_LENGTH * slots))
 }
@@ -263,159 +257,4 @@ export function onePerThread(boards: readonly Board[]): Iterable<Board> {
   const first = new Map<Float64Array, Board>()
   for (const board of boards) if (!first.has(board.fine)) first.set(board.fine, board)
   return first.values()
-}
-
-/** Successes that a lane of the C module has counted. */
-export interface Counted {
-  readonly count: number
-  readonly bytes: number
-  readonly ns: number
-}
-
-/**
- * Counts the operations of one lane. Elements are cast because their index is always valid, and this code runs a million times a
- * second.
- */
-export class Recorder {
-  readonly #board: Board
-  readonly #slots: number
-
-  constructor(board: Board, slots: number) {
-    this.#board = board
-    this.#slots = slots
-  }
-
-  /** Counts a successful, measured operation that took `ns`. `row`: a position in the board's rows, which begin with OPS. */
-  success(row: number, bytes: number, ns: number): void {
-    const slot = this.#slot(row * BUCKETS + bucketOf(bytes))
-    this.#addLatencies(this.#board.coarse, row, slot, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
-    this.#addSums(row, slot, 1, bytes, ns)
-  }
-
-  /** Counts an operation of the warm-up. */
-  warm(row: number, bytes: number, ns: number): void {
-    this.#addLatencies(this.#board.coarse, row, WARM_SLOT, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
-    this.#addSums(row, WARM_SLOT, 1, bytes, ns)
-  }
-
-  /** Adds successes that the C module has counted, without their latencies. `bucket`: their size bucket; null for the warm-up. */
-  addCounted(row: number, bucket: number | null, { count, bytes, ns }: Counted): void {
-    this.#addSums(row, bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket), count, bytes, ns)
-  }
-
-  /**
-   * Adds latencies that the C module has counted for all lanes of the thread, so they may be of another `load` than this lane's. `pairs`: a
-   * counter of the histogram, and its increase.
-   */
-  addCounters(load: number, row: number, bucket: number | null, pairs: Float64Array): void {
-    const coarse = this.#board.coarseOfLoads[load] as Float64Array
-    const slot = bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket)
-    for (let at = 0; at < pairs.length; at += 2) {
-      this.#addLatencies(coarse, row, slot, (pairs[at] as number) | 0, pairs[at + 1] as number)
-    }
-  }
-
-  /** Counts the names that measured listings have found. Listings move no data, so they are all in the first size bucket. */
-  addNames(row: number, names: number): void {
-    const at = this.#slot(row * BUCKETS) * SUM.LENGTH + SUM.NAMES
-    this.#board.sums[at] = (this.#board.sums[at] as number) + names
-  }
-
-  #opOf(row: number): number {
-    return (this.#board.rows[row] as ResultRow).op
-  }
-
-  #addLatencies(coarse: Float64Array, row: number, slot: number, index: number, count: number): void {
-    const { fine } = this.#board
-    const step = (GROUP_OF[this.#opOf(row)] as number) * COARSE_LENGTH + (index >> 3)
-    coarse[step] = (coarse[step] as number) + count
-    const counter = slot * HISTOGRAM_LENGTH + index
-    if (slot !== WARM_SLOT) fine[counter] = (fine[counter] as number) + count
-  }
-
-  #addSums(row: number, slot: number, count: number, bytes: number, ns: number): void {
-    const op = this.#opOf(row)
-    this.add(HEAD.SUCCEEDED + op, count)
-    this.add(HEAD.BYTES + op, bytes)
-    const isWarm = slot === WARM_SLOT
-    const sums = isWarm ? this.#board.warm : this.#board.sums
-    const at = isWarm ? (GROUP_OF[op] as number) * WARM.LENGTH : slot * SUM.LENGTH
-    const nsAt = at + (isWarm ? WARM.NS : SUM.NS)
-    // Both kinds of sums begin with operations and bytes.
-    sums[at] = (sums[at] as number) + count
-    sums[at + SUM.BYTES] = (sums[at + SUM.BYTES] as number) + bytes
-    sums[nsAt] = (sums[nsAt] as number) + ns
-  }
-
-  /** Counts a failed, measured operation. `bytes`: what it would have transferred, or 0. That only selects the size bucket. */
-  failure(row: number, bytes: number): void {
-    const at = this.#slot(row * BUCKETS + bucketOf(bytes)) * SUM.LENGTH + SUM.ERRORS
-    this.#board.sums[at] = (this.#board.sums[at] as number) + 1
-    this.add(HEAD.FAILED + this.#opOf(row), 1)
-  }
-
-  /** An operation has waited for `ns` without an answer. That is a latency, but no success. `bytes`: as for `failure`. */
-  unanswered(row: number, bytes: number, ns: number): void {
-    const { sums, fine } = this.#board
-    const slot = this.#slot(row * BUCKETS + bucketOf(bytes))
-    const at = slot * SUM.LENGTH
-    const counter = slot * HISTOGRAM_LENGTH + histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS))
-    fine[counter] = (fine[counter] as number) + 1
-    sums[at + SUM.UNANSWERED] = (sums[at + SUM.UNANSWERED] as number) + 1
-    sums[at + SUM.WAITED_NS] = (sums[at + SUM.WAITED_NS] as number) + ns
-  }
-
-  warmFailure(row: number): void {
-    this.add(HEAD.WARM_ERRORS, 1)
-    this.add(HEAD.FAILED + this.#opOf(row), 1)
-  }
-
-  /** Notes the operation in progress. `since`: by the engine's clock, ms; 0 if there is none. `dueAt`: its intended start. */
-  begin(op: number, since: number, dueAt: number = since): void {
-    this.set(HEAD.BUSY_DUE, dueAt)
-    this.set(HEAD.BUSY_OP, op)
-    this.set(HEAD.BUSY_SINCE, since)
-  }
-
-  verified(reads: number, bytes: number): void {
-    this.add(HEAD.VERIFIED, reads)
-    this.add(HEAD.VERIFIED_BYTES, bytes)
-  }
-
-  add(position: number, amount: number): void {
-    const { head } = this.#board
-    head[position] = (head[position] as number) + amount
-  }
-
-  set(position: number, value: number): void {
-    this.#board.head[position] = value
-  }
-
-  raise(position: number, value: number): void {
-    if (value > (this.#board.head[position] as number)) this.#board.head[position] = value
-  }
-
-  /** Stores what this lane has done so far, the first time it is called: when the first lane has ended. */
-  noteFirstDone(): void {
-    const { head, sums } = this.#board
-    if (head[HEAD.FIRST_DONE] !== 0) return
-    head[HEAD.FIRST_DONE] = 1
-    for (let at = 0; at < sums.length; at += SUM.LENGTH) {
-      this.add(HEAD.FIRST_DONE_OPS, sums[at + SUM.COUNT] as number)
-      this.add(HEAD.FIRST_DONE_BYTES, sums[at + SUM.BYTES] as number)
-    }
-  }
-
-  #slot(key: number): number {
-    const slot = this.#board.slotOf[key] as number
-    return slot > 0 ? (slot - 1) | 0 : this.#addSlot(key)
-  }
-
-  #addSlot(key: number): number {
-    const { slotOf } = this.#board
-    const slot = slotOf.filter((taken) => taken > 0).length
-    if (slot === this.#slots) throw new RangeError(`Lanes can only count ${this.#slots} combinations of op and size`)
-    slotOf[key] = slot + 1
-    return slot
-  }
 }

@@ -7,7 +7,7 @@ import type { EndpointTotals, FirstByte } from '../../../work/types.ts'
 import type { AddressWatch, Attempt, Ends } from '../../stores/http/connections.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
-import type { Counted } from './board.ts'
+import type { Counted } from './recorder.ts'
 
 /** `pairs`: each counter of the histogram that isn't empty, and its count. Encoding them here would delay the thread's requests. */
 export interface CountedTimes {
@@ -21,6 +21,11 @@ export interface CountedEndpoint extends Omit<EndpointTotals, 'times'> {
 
 export interface CountedFirstByte extends CountedTimes, Pick<FirstByte, 'op'> {}
 
+/** Only every eighth counter of a histogram is used, so that results with many endpoints stay small. Percentiles are up to 0.8 % too low. */
+const COUNTER_STEP = 8
+const usedCounter = (index: number): number => index & ~(COUNTER_STEP - 1)
+
+/** The sums and the latency histogram of one endpoint, address or kind of request. */
 class Tally {
   ops = 0
   bytes = 0
@@ -34,19 +39,20 @@ class Tally {
     this.ops++
   }
 
+  /** Counts a latency without a success. */
   addWait(ms: number): void {
     const ns = Math.max(0, ms * 1e6)
-    // Only every eighth counter, so that results with many endpoints stay small. Percentiles are up to 0.8 % too low.
-    const index = histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)) & ~7
+    const index = usedCounter(histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)))
     this.#counts ??= new Float64Array(HISTOGRAM_LENGTH)
     this.#counts[index] = (this.#counts[index] as number) + 1
     this.#totalNs += ns
   }
 
+  /** Adds latencies that the C module has counted: pairs of a counter and its increase. */
   addCounters(counters: Float64Array): void {
     this.#counts ??= new Float64Array(HISTOGRAM_LENGTH)
     for (let at = 0; at < counters.length; at += 2) {
-      const index = (counters[at] as number) & ~7
+      const index = usedCounter(counters[at] as number)
       this.#counts[index] = (this.#counts[index] as number) + (counters[at + 1] as number)
     }
   }
@@ -60,7 +66,7 @@ class Tally {
   get times(): CountedTimes {
     const counts = this.#counts ?? []
     const pairs: number[] = []
-    for (let at = 0; at < counts.length; at += 8) {
+    for (let at = 0; at < counts.length; at += COUNTER_STEP) {
       if (counts[at] !== 0) pairs.push(at, counts[at] as number)
     }
     return { totalNs: this.#totalNs, pairs: Float64Array.from(pairs) }
@@ -134,10 +140,7 @@ export class EndpointCounts {
 /** Names of clouds have ever new addresses. Those after the first ones aren't counted, so that results stay small. */
 export const ADDRESSES_MAX = 64
 
-/**
- * Counts HTTP requests and their latencies for each server address, and notes the connections and TLS settings in use. The counts include
- * the warm-up and each retry.
- */
+/** Counts HTTP requests for each server address, with the warm-up and each retry, and notes the connections and TLS settings in use. */
 export class AddressCounts implements AddressWatch {
   /** One for each pair of addresses. */
   readonly connections: Map<string, Ends> = new Map()
@@ -169,9 +172,7 @@ export class AddressCounts implements AddressWatch {
     }
   }
 
-  /**
-   * Returns the counts so far. Without `hasTimes` it leaves out the latencies: those of up to 64 addresses are too large for an edition.
-   */
+  /** Returns the counts so far. An edition gets no times: those of up to 64 addresses are too large for it. */
   totals({ hasTimes }: { readonly hasTimes: boolean }): readonly CountedEndpoint[] {
     return [...this.#tallies.values()].map(([{ uri, address, request }, tally]) => {
       const { ops, bytes, errors } = tally

@@ -1,6 +1,7 @@
 /** Counts how long the operations of one lane have waited for it, at a fixed rate. As `note_wait` in native/lane.c. */
 
-import { HEAD, type Recorder } from './board.ts'
+import { HEAD } from './board.ts'
+import type { Recorder } from './recorder.ts'
 
 /** `startAt`: when the operation was due. All are ms. */
 interface Times {

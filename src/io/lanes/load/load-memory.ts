@@ -1,4 +1,10 @@
-/** Writes the description of a load into the memory that the C module reads: see native/load.h. */
+/**
+ * Writes the description of a load (load.ts) into the memory that the C module reads (native/load.h).
+ *
+ * That memory has records and tables, which point to each other by their offsets in bytes; 0 stands for none. Fields that end in `At` hold
+ * such offsets. A private method that returns `Values` gives the fields of a record, and one that returns a number writes something and
+ * gives its offset. All fields of records have 8 bytes.
+ */
 
 import { sum } from '../../../shared/numbers.ts'
 import { supports } from '../../../shared/schemes.ts'
@@ -16,7 +22,7 @@ import { patienceOf } from '../../../work/progress.ts'
 import type { SizeDistribution, SizeSpec } from '../../../work/types.ts'
 import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
-import { FLAG } from '../../system/queue-layout.ts'
+import { FLAG, UPPER_HALF } from '../../system/queue-layout.ts'
 import { Schedule } from '../../system/schedule.ts'
 import type { Allowance } from '../counters/allowances.ts'
 import type { Job, LaneAssignment } from '../jobs.ts'
@@ -29,6 +35,9 @@ import { rewritesOf } from './rewrites.ts'
 const SIZES_MAX = 20_000_000
 /** The C module has one bit for each form. */
 const FORMS_MAX = 64
+
+/** Lanes in C take whole weights, so fractions are multiplied by this. */
+const WEIGHT_SCALE = 2 ** 20
 
 const NOT_PERFORMED: Values<'Progress'> = {}
 
@@ -239,7 +248,7 @@ export class LoadMemory {
       ...this.#names(naming),
       size_ranges: writer.integers(sizeRanges.flat()),
       size_range_count: sizeRanges.length,
-      forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** 16)),
+      forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** UPPER_HALF)),
       form_count: forms.length,
       flags: sparseFlagsOf(part) | (region === null ? 0 : FLAG.DEVICE) | (isExact ? FLAG.EXACT : 0),
       variant: isExact ? part.variant : 0,
@@ -309,6 +318,7 @@ export class LoadMemory {
     return { ...names, sizes: writer.table(sizes) }
   }
 
+  /** Writes a lane's state for each entry: its weight, its share of the items, and room for how far it has come. */
   #progress(assignment: LaneAssignment): number {
     const { ops, peers, inJob } = assignment
     const all = this.entries.map((entry, position): Values<'Progress'> => {
@@ -326,12 +336,12 @@ export class LoadMemory {
         size_seed: entry.spec?.size == null ? 0 : sizeSeedOf(context, laneTag(context, laneNumber)),
       }
     })
-    // Lanes in C take whole weights.
-    const scale = all.every(({ weight = 0 }) => Number.isInteger(weight)) ? 1 : 2 ** 20
+    const scale = all.every(({ weight = 0 }) => Number.isInteger(weight)) ? 1 : WEIGHT_SCALE
     const scaled = scale === 1 ? all : all.map((one) => ({ ...one, weight: Math.ceil((one.weight ?? 0) * scale) }))
     return this.#writer.records('Progress', scaled)
   }
 
+  /** Writes the cursor with this number for the entry at `position`, unless another lane has done so. It has a cache line to itself. */
   #cursor(position: number, number: number | null): number {
     if (number === null) return 0
 
@@ -339,6 +349,7 @@ export class LoadMemory {
     return this.#cursorsAt.getOrInsertComputed(key, () => this.#writer.table(new ArrayBuffer(CACHE_LINE), CACHE_LINE))
   }
 
+  /** Writes the empty hash table of a job's open files: its record, and right behind that its buckets. */
   #jobFiles({ depth }: JobPosition): number {
     const { kept, lanes } = this.#job
     const keptMax = Math.ceil((kept.filesOfJobs * depth) / lanes)
@@ -356,7 +367,10 @@ export class LoadMemory {
     )
   }
 
-  /** The lanes of a group follow each other, and the first one adds their schedule. So does a job's first lane with its files. */
+  /**
+   * Call it for the lanes in their order. The first lane of a lane group writes the group's schedule, and the first lane of a job writes
+   * the table of its files. The lanes that follow point to the ones written last.
+   */
   #assignment({ index, schedule, allowance, peers, inJob }: LaneAssignment): Values<'LaneAssignment'> {
     if (hasJobs(this.#job.work) && inJob.lane === 0) this.#jobFilesAt = this.#jobFiles(inJob)
     if (schedule !== undefined && peers.index === 0) {

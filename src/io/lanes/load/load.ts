@@ -53,18 +53,23 @@ export interface LoadPart extends Partition {
   readonly all: number
   /** In the order `once`: see piles.ts. */
   readonly hasPiles: boolean
-  /** If items are blocks: those of each file, or 0 and the first item of each file. */
+  /** If items are blocks, and all files have equally many: that number. Otherwise 0. */
   readonly blocks: number
+  /** If items are blocks, and files differ in size: the first item of each file. Otherwise null. */
   readonly starts: Float64Array | null
-  /** In place of these two, if only some blocks are items. */
+  /** In place of `blocks` and `starts`, if only some blocks are items. */
   readonly written?: WrittenBlocks
   /** The number at each position. Null: they are the same. */
   readonly numbers: Selection | null
 }
 
 /**
- * `random`: any item. `once`: the lanes share a cursor. `stretch`: each job goes through items of its own, again and again unless it is
- * an epoch. `drawn`: any of the job's items. `fresh`: each lane counts up. `skewed`: any item, but some more often than others.
+ * How a lane chooses its next item. A job's stretch is its own share of the items.
+ *
+ * - `random`: any item. `skewed`: the same, but some more often than others.
+ * - `once`: each item once, from a cursor that all lanes share.
+ * - `stretch`: one after another from the job's stretch, again and again unless it is an epoch. `drawn`: any from that stretch.
+ * - `fresh`: each lane counts up, and so makes new names.
  */
 export type Order = 'random' | 'once' | 'stretch' | 'fresh' | 'skewed' | 'drawn'
 
@@ -98,9 +103,7 @@ export interface LoadEntry extends Purpose {
 
 const NO_SHARE: Share = { first: 0, step: 1, count: 0 }
 
-/**
- * Creates a part of a load: a set of objects, of which the agent uses the positions of `share`, in order. `more` overrides the defaults.
- */
+/** Creates a part: a set of objects, of which the agent uses the positions of `share`, in order. `more` overrides the defaults. */
 export function newPart(
   naming: Naming,
   forms: readonly DataSpec[],
@@ -151,10 +154,7 @@ export function newEntry(
   }
 }
 
-/**
- * Returns the index of the shared counter from which a lane takes its next file or block: 0 if all lanes go through one sequence together,
- * or its job's index if the job has several lanes and a sequence of its own (order `stretch`). Null otherwise.
- */
+/** Returns which shared counter gives a lane its items: 0 if all lanes have one stretch, its job's if that has several lanes, else null. */
 export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, depth }: JobPosition): number | null {
   if (sharesStretch) return 0
   return order === 'stretch' && depth > 1 ? index : null

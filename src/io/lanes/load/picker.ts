@@ -1,4 +1,9 @@
-/** Chooses the objects of one lane from its load, as native/choose.c does. It also names those that the C module has chosen. */
+/**
+ * Chooses the objects of one lane from its load, as native/choose.c does. It also names those that the C module has chosen.
+ *
+ * A choice has two calls. `next` takes an item by the entry's order, and goes from that item to a position in a part, to an object's number,
+ * and to its name (load.ts has an example). `complete` then fills in the operation from that last choice.
+ */
 
 import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
 import { blockAt } from '../../../work/inventory/blocks/block-runs.ts'
@@ -39,8 +44,11 @@ interface Progress {
   /** Null unless a part has piles. */
   readonly piles: Piles | null
   readonly rewrites: Rewrites
+  /** Items taken so far: new names, or steps through the stretch. */
   made: number
+  /** How many of its first new objects the lane has deleted again. */
   removed: number
+  /** Writes so far, which choose the variant of the contents. */
   written: number
 }
 
@@ -62,6 +70,7 @@ export class Picker {
   #number = 0
   /** Of a block, -1 if it isn't chosen yet. Of a rename: its item. */
   #offset = -1
+  /** The rename gives a file its own name back. */
   #isBack = false
 
   constructor(lane: LaneContext) {
@@ -70,7 +79,7 @@ export class Picker {
       const entry = lane.entries[position]
       if (entry === undefined) continue
 
-      noteStretch(lane, position, this.#at(position).stretch)
+      noteStretch(lane, position, this.#progressOf(position).stretch)
       for (const part of entry.parts) this.#opened(part)
     }
   }
@@ -89,7 +98,7 @@ export class Picker {
     return open
   }
 
-  #at(position: number): Progress {
+  #progressOf(position: number): Progress {
     this.#progress[position] ??= this.#newProgress(position)
     return this.#progress[position]
   }
@@ -118,12 +127,12 @@ export class Picker {
 
   /** Whether this lane creates more objects for the entry. */
   refills(position: number): boolean {
-    return this.#at(position).entry.own.some((maker) => this.#lane.assignment.ops.includes(maker))
+    return this.#progressOf(position).entry.own.some((maker) => this.#lane.assignment.ops.includes(maker))
   }
 
   /** Points `ref` to the next object of an entry and returns its store, or null if none is left. */
   next(position: number, ref: ObjectRef): Store | null {
-    const own = this.#at(position)
+    const own = this.#progressOf(position)
     this.#offset = -1
     this.#isBack = false
     switch (own.entry.order) {
@@ -142,13 +151,16 @@ export class Picker {
     }
   }
 
+  /** Draws from the entry's items, and from the new objects that this lane has made for it. */
   #nextAny({ entry, items }: Progress, ref: ObjectRef): Store | null {
     const { random } = this.#lane
     let all = items
-    for (const maker of entry.own) all += unremoved(this.#at(maker))
-    let item = entry.parts.length === 1 && all === items ? 0 : random.below(all)
+    for (const maker of entry.own) all += unremoved(this.#progressOf(maker))
+    // This draw only chooses a part or a new object. The part's partition then draws the position.
+    const hasOneSource = entry.parts.length === 1 && all === items
+    let item = hasOneSource ? 0 : random.below(all)
     for (const maker of entry.own) {
-      const made = this.#at(maker)
+      const made = this.#progressOf(maker)
       if (item < unremoved(made)) return this.#pointToNew(made, made.removed + item, ref)
       item -= unremoved(made)
     }
@@ -161,13 +173,14 @@ export class Picker {
     return skew === null ? null : this.#pointToItem(entry, scatter(skew, drawRank(skew, this.#lane.random)), ref)
   }
 
+  /** Takes the next item from the cursor that all lanes share. After the last one, it takes this lane's oldest new object. */
   #nextOnce({ entry, items, order, piles }: Progress, position: number, ref: ObjectRef): Store | null {
     const { cursors } = this.#lane
     if (Atomics.load(cursors, position) < items) {
       const item = Atomics.add(cursors, position, 1)
       if (item < items) return this.#pointToItem(entry, exchangeItem(entry, piles, order?.at(item) ?? item), ref)
     }
-    const made = entry.own.map((maker) => this.#at(maker)).find((maker) => unremoved(maker) > 0)
+    const made = entry.own.map((maker) => this.#progressOf(maker)).find((maker) => unremoved(maker) > 0)
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
   }
 
@@ -178,6 +191,7 @@ export class Picker {
   #nextInStretch(own: Progress, ref: ObjectRef): Store | null {
     const { entry, stretch, cursor } = own
     if (cursor !== null) {
+      // The shared count takes the place of the lane's own. `>>> 0` reads it without a sign.
       own.made = Atomics.add(cursor, 0, 1) >>> 0
       own.written = own.made
     }
@@ -254,7 +268,7 @@ export class Picker {
     return this.#tags[position]
   }
 
-  /** Returns a function that makes the last choice the last one again, after other entries have chosen. */
+  /** Saves the last choice, and returns a function that restores it after other entries have chosen. */
   remember(): () => void {
     const part = this.#part
     const number = this.#number
@@ -289,7 +303,7 @@ export class Picker {
 
   /** Fills in what to do with the object that was chosen last. */
   complete(position: number, op: Operation): void {
-    const own = this.#at(position)
+    const own = this.#progressOf(position)
     const { entry } = own
     const { spec, step } = entry
     op.step = step
@@ -319,22 +333,25 @@ export class Picker {
     return `${renameTag(this.#lane.job.context)}${position}_${this.#offset}`
   }
 
-  /** Fills in an operation that the C module has chosen. */
-  recall(op: Operation, told: { entry: number; part: LoadPart; number: number; offset: number; pick: number }): void {
+  /**
+   * Fills in an operation that the C module has chosen. For a rename, `offset` is its item, and `pick` is 1 on the way back. If lanes share
+   * a stretch, `pick` counts the blocks that they have taken before.
+   */
+  recall(op: Operation, chosen: { entry: number; part: LoadPart; number: number; offset: number; pick: number }): void {
     op.renew()
-    op.store = this.#point(told.part, told.number, op.ref)
-    const isRename = this.#at(told.entry).entry.step === 'rename'
-    this.#offset = isRename || op.ref.size >= 0 ? told.offset - (regionOf(told.part.naming)?.offset ?? 0) : -1
-    this.#isBack = told.pick === 1
-    this.complete(told.entry, op)
-    op.pick = told.pick
-    if (this.#at(told.entry).cursor !== null) op.item = told.pick
+    op.store = this.#point(chosen.part, chosen.number, op.ref)
+    const isRename = this.#progressOf(chosen.entry).entry.step === 'rename'
+    this.#offset = isRename || op.ref.size >= 0 ? chosen.offset - (regionOf(chosen.part.naming)?.offset ?? 0) : -1
+    this.#isBack = chosen.pick === 1
+    this.complete(chosen.entry, op)
+    op.pick = chosen.pick
+    if (this.#progressOf(chosen.entry).cursor !== null) op.item = chosen.pick
   }
 
   /** Notes how far the C module has come in each entry. */
   noteLoad({ made, removed }: LoadEnd): void {
-    for (const [position, count] of made.entries()) if (count > 0) this.#at(position).made = count
-    for (const [position, count] of removed.entries()) if (count > 0) this.#at(position).removed = count
+    for (const [position, count] of made.entries()) if (count > 0) this.#progressOf(position).made = count
+    for (const [position, count] of removed.entries()) if (count > 0) this.#progressOf(position).removed = count
   }
 
   /** Returns how many of the lane's first new objects of an entry its deletes have taken. */
@@ -355,6 +372,7 @@ export class Picker {
     }
   }
 
+  /** Yields the items that may still have their other name: all of an epoch, or else the last ones, as many as the queue holds. */
   *#renamedInStretch(own: Progress): Iterable<number> {
     const visits = Math.ceil(own.made / visitsOf(own.entry))
     const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.queueLength)
@@ -383,5 +401,5 @@ function exchangeItem(entry: LoadEntry, piles: Piles | null, item: number): numb
 
 const unremoved = ({ made, removed }: Progress): number => made - removed
 
-/** Outside of epochs, each file is renamed and at once renamed back. */
+/** Returns the operations in a row on one item. Outside of epochs, each file is renamed and at once renamed back. */
 const visitsOf = ({ step, isEpoch }: LoadEntry): number => (step === 'rename' && !isEpoch ? 2 : 1)

@@ -1,4 +1,9 @@
-/** A load that lanes of the C module run: brings what they have counted (native/tally.h) and done back to JavaScript. */
+/**
+ * A load that lanes of the C module run: brings what they have counted (native/tally.h) and done back to JavaScript.
+ *
+ * The C module counts by key. Each entry has a key for each size bucket, and one for its warm-up. After those, each endpoint has one, and
+ * the last key is for all other places.
+ */
 
 import { BUCKETS } from '../../../work/objects/sizes.ts'
 import { listsNames } from '../../../work/operations.ts'
@@ -17,6 +22,7 @@ import type { LoadMemory } from './load-memory.ts'
 import { Picker } from './picker.ts'
 import { pileCounts } from './piles.ts'
 
+const KEYS_PER_ENTRY = BUCKETS + 1
 /** Numbers for each key: the key, operations, bytes and ns. */
 const SUMS = 4
 
@@ -35,10 +41,7 @@ interface Key {
   readonly bucket: number | null
 }
 
-/**
- * Returns the size bucket under which the results count an entry's operations. That is 0 for all listings, whereas the C module counts
- * their names as if they were bytes, and has only empty listings in its bucket 0.
- */
+/** Listings are all in bucket 0 of the results. The C module counts their names as bytes, and has only empty ones in its bucket 0. */
 function bucketInResults({ name }: LoadEntry, bucket: number | null): number | null {
   return bucket !== null && listsNames(name) ? 0 : bucket
 }
@@ -48,29 +51,32 @@ export class RunningLoad {
   readonly memory: LoadMemory
   readonly #library: Native
   /** The buffer into which the C module writes the counters that have changed. */
-  readonly #news: Float64Array
-  /** The key of the first endpoint. The keys of endpoints follow those of entries, and the last key is for all other places. */
+  readonly #changes: Float64Array
   readonly #firstEndpointKey: number
   /** Keys with successes whose latencies haven't been collected yet. */
-  readonly #changed = new Set<number>()
+  readonly #uncollectedKeys = new Set<number>()
 
   constructor(memory: LoadMemory, library: Native) {
     this.memory = memory
     this.#library = library
-    this.#firstEndpointKey = memory.entries.length * (BUCKETS + 1)
+    this.#firstEndpointKey = memory.entries.length * KEYS_PER_ENTRY
     const keys = this.#firstEndpointKey + memory.endpoints.length + 1
-    this.#news = new Float64Array(Math.max(SUMS * keys, 2 * HISTOGRAM_LENGTH))
+    this.#changes = new Float64Array(Math.max(SUMS * keys, 2 * HISTOGRAM_LENGTH))
   }
 
   /** Adds the successes of a lane since the last call to its board. */
   collectSums(lane: LaneContext): void {
     const { job, assignment, recorder, endpoints } = lane
-    const news = this.#news
-    const length = this.#library.sums(assignment.index, news)
+    const changes = this.#changes
+    const length = this.#library.sums(assignment.index, changes)
     for (let at = 0; at < length; at += SUMS) {
-      const key = news[at] as number
-      const counted = { count: news[at + 1] as number, bytes: news[at + 2] as number, ns: news[at + 3] as number }
-      this.#changed.add(key)
+      const key = changes[at] as number
+      const counted = {
+        count: changes[at + 1] as number,
+        bytes: changes[at + 2] as number,
+        ns: changes[at + 3] as number,
+      }
+      this.#uncollectedKeys.add(key)
       if (key >= this.#firstEndpointKey) {
         endpoints?.addCounted(key - this.#firstEndpointKey, counted)
         continue
@@ -80,6 +86,7 @@ export class RunningLoad {
       if (listsNames(entry.name)) {
         recorder.addCounted(entry.row, bucketInResults(entry, bucket), { ...counted, bytes: 0 })
         if (bucket !== null) recorder.addNames(entry.row, counted.bytes)
+        // The entry's total counts the listings that found nothing.
         if (bucket === 0) addToEntry(job, entry, counted.count)
         continue
       }
@@ -90,19 +97,15 @@ export class RunningLoad {
       if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
       if (entry.step === 'put') noteAcknowledged(lane, entry.position, counted.count)
       if (entry.step === 'put' || entry.step === 'delete') addToEntry(job, entry, counted.count)
-      if (bucket === null) continue
-      if (entry.verifies) recorder.verified(counted.count, counted.bytes)
+      if (bucket !== null && entry.verifies) recorder.verified(counted.count, counted.bytes)
     }
   }
 
-  /**
-   * Adds the latencies of the collected successes to the histograms, which all lanes of the thread share. Returns whether every entry had
-   * successes.
-   */
+  /** Adds the latencies of the collected successes to the thread's histograms. Returns whether every entry had successes. */
   collectLatencies({ job, recorder, endpoints }: LaneContext): boolean {
     const entries = new Set<LoadEntry>()
-    for (const key of this.#changed) {
-      const pairs = this.#news.subarray(0, this.#library.latencies(key, this.#news))
+    for (const key of this.#uncollectedKeys) {
+      const pairs = this.#changes.subarray(0, this.#library.latencies(key, this.#changes))
       if (key >= this.#firstEndpointKey) {
         endpoints?.addCounters(key - this.#firstEndpointKey, pairs)
         continue
@@ -112,15 +115,14 @@ export class RunningLoad {
       entries.add(entry)
       recorder.addCounters(job.loadOfEntry[entry.position ?? 0] ?? 0, entry.row, bucketInResults(entry, bucket), pairs)
     }
-    this.#changed.clear()
+    this.#uncollectedKeys.clear()
     return entries.size === this.memory.entries.length
   }
 
   /** Returns the entry and the size bucket that a key of the C module stands for. */
   #meaningOf(key: number): Key {
-    // The warm-up comes after the size buckets.
-    const bucket = key % (BUCKETS + 1)
-    const entry = this.memory.entries[Math.floor(key / (BUCKETS + 1))]
+    const bucket = key % KEYS_PER_ENTRY
+    const entry = this.memory.entries[Math.floor(key / KEYS_PER_ENTRY)]
     if (entry === undefined) throw new RangeError(`A lane has counted for the unknown key ${key}`)
     return { entry, bucket: bucket === BUCKETS ? null : bucket }
   }
@@ -154,7 +156,7 @@ export class LoadReader {
     }
   }
 
-  /** Fills in the operation of the request that begins at `at`. */
+  /** Fills in `op` from a request that the lane has reported. `at`: where that request is in the queue's `times`. */
   recall(op: Operation, at: number): void {
     const { times, words } = this.#queue
     const position = words[2 * at + REQUEST_WORD.PART] as number
@@ -176,10 +178,7 @@ export class LoadReader {
     op.isWarm = (flags & FLAG.WARM) !== 0
   }
 
-  /**
-   * Copies the final schedules, piles and counts of kept objects from the C module, and returns how far the lane came in each entry. Call
-   * it once the load has ended.
-   */
+  /** Call it after the load. Copies the final schedules, piles and counts of kept objects, and returns how far the lane came. */
   end(): LoadEnd {
     const { index } = this.#lane.assignment
     const { memory } = this.#load

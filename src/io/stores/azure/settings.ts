@@ -39,7 +39,7 @@ export function parsePlace(uri: string): { account: string; container: string; p
   return { account, container, prefix: rest.join('/') }
 }
 
-/** By their names in small letters. */
+/** Returns the values in the connection string, by their names in small letters. */
 function connectionValues(env: Variables): Map<string, string> {
   const text = (env.get('AZURE_STORAGE_CONNECTION_STRING') ?? '').replace(/UseDevelopmentStorage=true/i, EMULATOR)
   return new Map(
@@ -90,10 +90,11 @@ export async function readAzureSettings(choice: Choice, keeper: Keeper): Promise
     return { ...common, kind: 'token', secret: token, expiresAt }
   }
 
-  const inText = values.get('sharedaccesssignature')
+  // The connection string comes before single variables, and in each a key comes before a SAS token.
+  const sasInString = values.get('sharedaccesssignature')
   const key =
     values.get('accountkey') ??
-    (inText === undefined ? (env.get('AZURE_STORAGE_KEY') ?? env.get('AZURE_STORAGE_ACCOUNT_KEY')) : null)
+    (sasInString === undefined ? (env.get('AZURE_STORAGE_KEY') ?? env.get('AZURE_STORAGE_ACCOUNT_KEY')) : null)
   if (key !== null) {
     if (/^[A-Za-z0-9+/]+=*$/.test(key.trim())) return { ...common, kind: 'key', secret: key.trim() }
     throw new IoError(
@@ -101,14 +102,14 @@ export async function readAzureSettings(choice: Choice, keeper: Keeper): Promise
       "The key of the Azure account isn't base64: copy it again from the account's access keys",
     )
   }
-  const sas = (inText ?? env.get('AZURE_STORAGE_SAS_TOKEN'))?.trim().replace(/^\?/, '')
+  const sas = (sasInString ?? env.get('AZURE_STORAGE_SAS_TOKEN'))?.trim().replace(/^\?/, '')
   if (sas === undefined) return { ...common, kind: 'token', ...(await keeper(() => askEntra(env, choice))) }
-  if (/^[!-~]+$/.test(sas) && /(?:^|&)sig=/.test(sas) && !sas.includes('?'))
-    return { ...common, kind: 'sas', secret: sas }
+  const isSignedQuery = /^[!-~]+$/.test(sas) && /(?:^|&)sig=/.test(sas) && !sas.includes('?')
+  if (isSignedQuery) return { ...common, kind: 'sas', secret: sas }
   throw new IoError('NO_CREDENTIALS', 'The SAS token is invalid: it must be the query of a URL, such as sv=...&sig=...')
 }
 
-/** The library's whole chain would also ask the metadata service, so it is only used if the user names it. */
+/** Gets a token from Entra ID through Azure's library. Its whole chain would also ask the metadata service, so the user must name that. */
 async function askEntra(env: Variables, access: IssuerAccess): Promise<{ secret: string; expiresAt: number }> {
   const isNamed = env.get('AZURE_TOKEN_CREDENTIALS') !== null
   if (!isNamed && env.get('AZURE_TENANT_ID') === null) {
@@ -140,7 +141,10 @@ async function askEntra(env: Variables, access: IssuerAccess): Promise<{ secret:
 
 type LibraryRequest = Omit<IssuerRequest, 'headers'> & { readonly headers: Iterable<[string, string]> }
 
-/** The last step of the library's pipeline. The library keeps metadata services, which have no TLS, and a proxy without `--proxy`. */
+/**
+ * Returns the last step of the library's pipeline, which sends requests with our own client. Two kinds stay with the library: those
+ * without TLS, which go to metadata services, and those for which the environment names a proxy although `--proxy` is off.
+ */
 function senderFor(access: IssuerAccess) {
   const sendRequest = async (request: LibraryRequest, next: (request: LibraryRequest) => Promise<object>) => {
     const hasOwnProxy = access.proxy?.isUsed === false && proxyVariable(request.url, access.proxy.variables) !== null

@@ -187,7 +187,8 @@ export class AzureStore extends HttpStore {
 
   protected removeBatch(versions: readonly Version[], call?: Call): Promise<Failures> {
     // A SAS token for the whole account names its resource types. Azurite only takes its batches at the account.
-    const batch = new URLSearchParams(this.endpoint.authorizer.query).has('srt')
+    const isAccountToken = new URLSearchParams(this.endpoint.authorizer.query).has('srt')
+    const batch = isAccountToken
       ? { path: this.endpoint.pathOf('/'), query: 'comp=batch', call }
       : { path: this.#containerPath, query: 'comp=batch&restype=container', call }
     const deletes = versions.map((version) => [version.name, this.deleteRequest(version)] as const)
@@ -227,6 +228,7 @@ export class AzureStore extends HttpStore {
     }
   }
 
+  /** Lists blobs with their versions and uncommitted blocks, if the account allows that. */
   async *#everything(prefix: string): AsyncIterable<readonly Blob[]> {
     const listing = { prefix, entriesMax: S3_PAGE_ENTRIES, deadline: Number.POSITIVE_INFINITY, call: undefined }
     try {
@@ -242,6 +244,7 @@ export class AzureStore extends HttpStore {
     await this.#removeUpwards(this.layout.prefix, levels)
   }
 
+  /** Deletes a folder and those above it, `levels` in all. It stops at the first that the account doesn't list as a folder. */
   async #removeUpwards(folder: string, levels: number): Promise<void> {
     const parts = folder.split('/').slice(0, -1)
     for (let depth = parts.length; depth > Math.max(0, parts.length - levels); depth--) {

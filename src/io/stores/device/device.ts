@@ -27,10 +27,7 @@ export interface Device extends Contents {
   readonly uses: readonly string[]
 }
 
-/**
- * Inspects a block device, and returns its size, model, signatures and current uses. `uri` may also be a full path. Throws IoError
- * NOT_REACHABLE if it isn't a block device, or can't be read.
- */
+/** Inspects the block device with this URI or full path. Throws IoError NOT_REACHABLE if it is none, or can't be read. */
 export function lookAtDevice(uri: string): Device {
   const named = devicePath(uri) ?? localPath(uri) ?? uri
   try {
@@ -40,7 +37,7 @@ export function lookAtDevice(uri: string): Device {
       const kind = stats.isCharacterDevice() ? 'a character device' : stats.isDirectory() ? 'a folder' : 'a file'
       throw new IoError('NOT_REACHABLE', `${named} is ${kind}, not a block device. "lsblk" lists the block devices`)
     }
-    return describe(place, numberOf(stats.rdev))
+    return readFromSysfs(place, numberOf(stats.rdev))
   } catch (error) {
     throw error instanceof IoError ? error : openFailure('NOT_REACHABLE', 'read', named, error)
   }
@@ -73,7 +70,8 @@ const namesIn = (folder: string): string[] => orElse(() => readdirSync(folder), 
 /** sysfs counts in sectors of 512 bytes, whatever the device has. */
 const bytesIn = (file: string): number => Number(textOf(file)) * SECTOR_MIN
 
-function describe(place: string, number: string): Device {
+/** `own`, `disk` and `partitions` are folders in sysfs: of the device, of its disk if it is a partition, and of its own partitions. */
+function readFromSysfs(place: string, number: string): Device {
   // A missing permission is the more useful error.
   closeSync(openSync(place, 'r'))
   if (!existsSync(`/sys/dev/block/${number}`)) {
@@ -84,20 +82,21 @@ function describe(place: string, number: string): Device {
   if (bytes === 0)
     throw new IoError('NOT_REACHABLE', `The device ${place} has a size of 0 bytes: nothing is attached to it`)
   const disk = existsSync(`${own}/partition`) ? path.dirname(own) : own
-  const parts = namesIn(own).flatMap((name) => (existsSync(`${own}/${name}/partition`) ? `${own}/${name}` : []))
+  const partitions = namesIn(own).flatMap((name) => (existsSync(`${own}/${name}/partition`) ? `${own}/${name}` : []))
   const model = ['device/model', 'dm/name', 'loop/backing_file'].map((file) => textOf(`${disk}/${file}`)).find(Boolean)
   const sectorBytes = Number(textOf(`${disk}/queue/logical_block_size`)) || PAGE_BYTES
-  const mapped = parts.map((part) => ({
+  const mapped = partitions.map((part) => ({
     name: path.basename(part),
     offset: bytesIn(`${part}/start`),
     bytes: bytesIn(`${part}/size`),
   }))
   // kpartx maps a partition as a volume on top of its disk.
-  const [below] = /^part\d+-/.test(textOf(`${own}/dm/uuid`)) ? namesIn(`${own}/slaves`) : []
+  const isMappedPartition = /^part\d+-/.test(textOf(`${own}/dm/uuid`))
+  const [below] = isMappedPartition ? namesIn(`${own}/slaves`) : []
   const whole = below === undefined ? disk : `${own}/slaves/${below}`
   const contents = contentsOf({ path: place, bytes, sectorBytes, mapped, disk: whole === own ? null : diskAt(whole) })
   // A write to a partition also changes the disk, which a loop device may show.
-  const uses = [...[own, ...parts].flatMap(usesOf), ...[...new Set([disk, own, ...parts])].flatMap(loopsOn)]
+  const uses = [...[own, ...partitions].flatMap(usesOf), ...[...new Set([disk, own, ...partitions])].flatMap(loopsOn)]
   return { path: place, number, bytes, sectorBytes, model: model ?? null, ...contents, uses }
 }
 
@@ -112,7 +111,7 @@ function leadsTo(place: string, folder: string): boolean {
   return place.startsWith('/') && isBlockDevice(place) && deviceNumberAt(place) === textOf(`${folder}/dev`)
 }
 
-/** `folder`: of a disk or partition in sysfs. Mounts of other namespaces are hidden here, but an exclusive open finds them. */
+/** Describes what uses the disk or partition with this folder in sysfs. Mounts of other namespaces are hidden here. */
 function usesOf(folder: string): string[] {
   const [name, number] = [`/dev/${path.basename(folder)}`, textOf(`${folder}/dev`)]
   const rows = (file: string): string[][] =>
@@ -130,7 +129,7 @@ function usesOf(folder: string): string[] {
   ]
 }
 
-/** A loop device doesn't open its device exclusively. */
+/** Describes the loop devices on top of a device. An exclusive open doesn't find them, because they don't hold it exclusively. */
 function loopsOn(folder: string): string[] {
   const name = `/dev/${path.basename(folder)}`
   return namesIn('/sys/block')
@@ -141,10 +140,7 @@ function loopsOn(folder: string): string[] {
     .map((loop) => `${name} is behind /dev/${loop}`)
 }
 
-/**
- * Returns a sentence about a device and its signatures, such as "/dev/sdb (1.82 TiB, model Samsung SSD 870) contains a GPT partition
- * table".
- */
+/** Returns a sentence such as "/dev/sdb (1.82 TiB, model Samsung SSD 870) contains a GPT partition table". */
 export function describeDevice(device: Pick<Device, 'path' | 'bytes' | 'model'> & Contents): string {
   const { path: place, bytes, model, signatures, isCommonOnly, probeFailure } = device
   const power = Math.min(5, Math.floor(Math.log2(bytes) / 10))
@@ -164,7 +160,10 @@ function identityOf({ number, bytes, model }: Device): string {
   return [`${bytes} bytes`, serial ?? (model?.startsWith('/') ? [] : (model ?? []))].flat().join(', ')
 }
 
-/** World Wide Names and UUIDs, also behind multipath. Other serial numbers repeat: the disks of virtual machines often have the same one. */
+/**
+ * World Wide Names and UUIDs that aren't all zeros, such as `naa.5000c500a1b2c3d4` or, behind multipath, `part1-mpath-35000c500a1b2c3d4`.
+ * Other serial numbers repeat: the disks of virtual machines often have the same one.
+ */
 const UNIQUE_NAME = /^(naa\.|eui\.|uuid\.|(part\d+-)?mpath-(3|eui\.|uuid\.))(?!0*$)[\da-f-]{16,}$/i
 
 /**
@@ -189,18 +188,12 @@ export interface DeviceMarks {
   readonly signatures?: readonly string[]
 }
 
-/**
- * Returns what tells a disk from another one that gets its name after a restart: its size with its serial number or model, and its
- * signatures.
- */
+/** Returns what `isSameDevice` compares after a restart. */
 export function marksOf(device: Device): { identity: string; signatures: string[] } {
   return { identity: identityOf(device), signatures: device.signatures.map(({ what }) => what) }
 }
 
-/**
- * Tells whether a device is the one that was seen before: it has the same identity, and no new signatures. Those count because some disks
- * have no serial number; writes remove signatures, but add none.
- */
+/** Whether a device has the same identity, and no new signatures. Some disks have no serial number, and writes only remove signatures. */
 export function isSameDevice(former: DeviceMarks, { identity, signatures = [] }: DeviceMarks): boolean {
   // The name of a partition changes with that of its disk.
   const kindOf = (signature: string): string => signature.replace(/ on (the partition at byte )?\S+$/, '')

@@ -32,10 +32,7 @@ const WATCH_MS = 100
 /** An earlier stage of the plan may have written to the device. */
 const UNTOUCHED = 'This stage has written nothing to it'
 
-/**
- * Inspects a block device as `lookAtDevice` does, and returns its size, signatures and uses. Throws IoError NOT_ALLOWED if this node may
- * not read it, or NOT_REACHABLE.
- */
+/** Like `lookAtDevice`, but it throws IoError NOT_ALLOWED if this node may not read the device. */
 export function allowedDevice(uri: string, containment: Containment): Device {
   if (isAllowed(uri, containment)) return lookAtDevice(uri)
   const place = devicePath(uri) ?? localPath(uri)
@@ -64,10 +61,7 @@ export function checkUnused(device: Device): void {
   )
 }
 
-/**
- * Throws IoError IN_USE if anything uses the device. Unlike `checkUnused`, it also finds mounts in other namespaces, by a short exclusive
- * open for reading. Call it before any agent holds the device.
- */
+/** Like `checkUnused`, but a short exclusive open also finds mounts in other namespaces. Call it before any agent holds the device. */
 export function checkUnclaimed(device: Device): void {
   checkUnused(device)
   const fd = claim(device, false)
@@ -135,13 +129,15 @@ export async function holdDevice(
 ): Promise<HeldDevice> {
   const device = typeof target === 'string' ? allowedDevice(target, containment) : target
   checkWritable(device, containment, writer)
-  const mark = 2 + hashText(run)
+  // The length of the lock stands for the run.
+  const lockBytes = 2 + hashText(run)
   const [lost, released] = [new AbortController(), new AbortController()]
-  let fd = await take(device, mark, released.signal, `. ${UNTOUCHED}`)
-  const watch = async (): Promise<void> => {
+  // Null while another agent of the run holds the device.
+  let fd = await openOrShare(device, lockBytes, released.signal, `. ${UNTOUCHED}`)
+  const takeOverLater = async (): Promise<void> => {
     while (fd === null) {
       await sleep(WATCH_MS, null, { signal: released.signal, ref: false })
-      fd = await take(device, mark, released.signal)
+      fd = await openOrShare(device, lockBytes, released.signal)
     }
     if (released.signal.aborted) release()
   }
@@ -150,25 +146,25 @@ export async function holdDevice(
     if (fd !== null) unclaim(fd)
     fd = null
   }
-  watch().catch((error: unknown) => released.signal.aborted || lost.abort(error))
+  takeOverLater().catch((error: unknown) => released.signal.aborted || lost.abort(error))
   return { device, lost: lost.signal, release }
 }
 
 /** Opens the device exclusively. Null if another agent of the run has done that. `more`: a sentence for the refusal. */
-async function take(device: Device, mark: number, signal: AbortSignal, more = ''): Promise<number | null> {
+async function openOrShare(device: Device, lockBytes: number, signal: AbortSignal, more = ''): Promise<number | null> {
   for (let tries = 0; tries < BUSY_TRIES; tries++) {
     const fd = openExclusively(device)
     if (fd !== null) {
-      native()?.lock(fd, 1, mark)
+      native()?.lock(fd, 1, lockBytes)
       return fd
     }
-    if (isMarked(device, mark)) return null
+    if (isHeldByRun(device, lockBytes)) return null
     await sleep(BUSY_PAUSE_MS, null, { signal })
   }
   throw busy(device, `${more}. Agents on one host can only share a device if they have the C module and the same /dev`)
 }
 
-/** Null if the device is busy. Close it with `unclaim`. */
+/** Opens the device with O_EXCL. Null if it is busy. Close it with `unclaim`. */
 function claim(device: Device, writes: boolean): number | null {
   const { O_RDWR, O_RDONLY, O_EXCL, O_NOFOLLOW } = constants
   const library = native()
@@ -196,7 +192,7 @@ function unclaim(fd: number): void {
   else library.unclaim(fd)
 }
 
-/** Null if the device is busy. */
+/** Like `claim` for writing, but it throws if the device is read-only, or no longer the one that was inspected. */
 function openExclusively(device: Device): number | null {
   // Linux opens a read-only device for writing, and only refuses the writes.
   if (orElse(() => readFileSync(`/sys/dev/block/${device.number}/ro`, 'utf8').trim() === '1', false)) {
@@ -209,6 +205,9 @@ function openExclusively(device: Device): number | null {
 }
 
 /** A line of /proc/locks ends with the file as `00:05:117`, and the first and last byte of the range. */
-function isMarked({ path }: Device, mark: number): boolean {
-  return orElse(() => readFileSync('/proc/locks', 'utf8').includes(`:${statSync(path).ino} 0 ${mark - 1}\n`), false)
+function isHeldByRun({ path }: Device, lockBytes: number): boolean {
+  return orElse(
+    () => readFileSync('/proc/locks', 'utf8').includes(`:${statSync(path).ino} 0 ${lockBytes - 1}\n`),
+    false,
+  )
 }

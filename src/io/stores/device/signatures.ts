@@ -19,7 +19,7 @@ export interface Signature {
 
 interface Mark {
   readonly what: string
-  /** blkid's names for it. */
+  /** blkid's names for it, with spaces between them. */
   readonly types: string
   /** Any of them counts. Each character is one byte. */
   readonly magics: readonly string[]
@@ -31,8 +31,8 @@ interface Mark {
 }
 
 const KIB = 1024
-const down = (bytes: number, unit: number): number => bytes - (bytes % unit)
-const at = (what: string, types: string, magic: string, ...places: number[]): Mark => ({
+const roundDown = (bytes: number, unit: number): number => bytes - (bytes % unit)
+const markAt = (what: string, types: string, magic: string, ...places: number[]): Mark => ({
   what,
   types,
   magics: [magic],
@@ -43,20 +43,20 @@ const member = (mark: Mark): Mark => ({ ...mark, isMember: true })
 /** ZFS has two labels of 256 KiB at each end. The second half of each is a ring of blocks, not all of which are used. */
 function zfsPlaces(bytes: number): number[] {
   const label = 256 * KIB
-  const labels = [0, label, down(bytes, label) - 2 * label, down(bytes, label) - label]
+  const labels = [0, label, roundDown(bytes, label) - 2 * label, roundDown(bytes, label) - label]
   return labels.flatMap((start) => Array.from({ length: 128 }, (_, slot) => start + (128 + slot) * KIB))
 }
 
-const MBR = at('an MBR partition table or boot sector', 'dos PMBR', '\x55\xaa', 510)
+const MBR = markAt('an MBR partition table or boot sector', 'dos PMBR', '\x55\xaa', 510)
 
 const MARKS: readonly Mark[] = [
-  member(at('an LVM physical volume', 'LVM2_member', 'LVM2 001', 24, 536, 1048, 1560)),
+  member(markAt('an LVM physical volume', 'LVM2_member', 'LVM2 001', 24, 536, 1048, 1560)),
   member({
     what: 'a member of an md RAID array',
     types: 'linux_raid_member',
     magics: ['\xfc\x4e\x2b\xa9', '\xa9\x2b\x4e\xfc'],
     // Metadata 1.1, 1.2, 1.0 and 0.90.
-    places: (bytes) => [0, 4 * KIB, down(bytes - 8 * KIB, 4 * KIB), down(bytes, 64 * KIB) - 64 * KIB],
+    places: (bytes) => [0, 4 * KIB, roundDown(bytes - 8 * KIB, 4 * KIB), roundDown(bytes, 64 * KIB) - 64 * KIB],
   }),
   member({
     what: 'a member of a firmware RAID array',
@@ -71,30 +71,30 @@ const MARKS: readonly Mark[] = [
     magics: ['\x0c\xb1\xba\0\0\0\0\0', '\0\0\0\0\0\xba\xb1\x0c'],
     places: zfsPlaces,
   }),
-  member(at('a member of a bcache set', 'bcache', '\xc6\x85\x73\xf6\x4e\x1a\x45\xca', 4 * KIB + 24)),
+  member(markAt('a member of a bcache set', 'bcache', '\xc6\x85\x73\xf6\x4e\x1a\x45\xca', 4 * KIB + 24)),
   member({
     what: 'a member of a DRBD resource',
     types: 'drbd',
     magics: ['\x83\x74\x02\x6b', '\x83\x74\x02\x6c', '\x83\x74\x02\x6d'],
-    places: (bytes) => [down(bytes, 4 * KIB) - 4 * KIB + 60],
+    places: (bytes) => [roundDown(bytes, 4 * KIB) - 4 * KIB + 60],
   }),
-  member(at('a Ceph OSD', 'ceph_bluestore', 'bluestore block device', 0)),
-  member(at('a member of an Oracle ASM disk group', 'oracleasm', 'ORCLDISK', 32)),
-  member(at('a member of a VMFS volume', 'VMFS_volume_member', '\x0d\xd0\x01\xc0', 1024 * KIB)),
+  member(markAt('a Ceph OSD', 'ceph_bluestore', 'bluestore block device', 0)),
+  member(markAt('a member of an Oracle ASM disk group', 'oracleasm', 'ORCLDISK', 32)),
+  member(markAt('a member of a VMFS volume', 'VMFS_volume_member', '\x0d\xd0\x01\xc0', 1024 * KIB)),
   {
     what: 'a GPT partition table',
     types: 'gpt PMBR',
     magics: ['EFI PART'],
     places: (bytes) => [512, 4 * KIB, bytes - 512, bytes - 4 * KIB],
   },
-  at('a LUKS encrypted volume', 'crypto_LUKS', 'LUKS\xba\xbe', 0),
-  at('a BitLocker encrypted volume', 'BitLocker', '-FVE-FS-', 3),
-  { ...at('an ext2, ext3 or ext4 file system', 'ext2 ext3 ext4 ext4dev', '\x53\xef', 1080), isInUse: isExtInUse },
-  at('an XFS file system', 'xfs', 'XFSB', 0),
-  at('a Btrfs file system', 'btrfs', '_BHRfS_M', 64 * KIB + 64),
-  at('an F2FS file system', 'f2fs', '\x10\x20\xf5\xf2', KIB),
-  at('an NTFS file system', 'ntfs', 'NTFS    ', 3),
-  { ...at('an exFAT file system', 'exfat dos', 'EXFAT   ', 3), isInUse: isExfatInUse },
+  markAt('a LUKS encrypted volume', 'crypto_LUKS', 'LUKS\xba\xbe', 0),
+  markAt('a BitLocker encrypted volume', 'BitLocker', '-FVE-FS-', 3),
+  { ...markAt('an ext2, ext3 or ext4 file system', 'ext2 ext3 ext4 ext4dev', '\x53\xef', 1080), isInUse: isExtInUse },
+  markAt('an XFS file system', 'xfs', 'XFSB', 0),
+  markAt('a Btrfs file system', 'btrfs', '_BHRfS_M', 64 * KIB + 64),
+  markAt('an F2FS file system', 'f2fs', '\x10\x20\xf5\xf2', KIB),
+  markAt('an NTFS file system', 'ntfs', 'NTFS    ', 3),
+  { ...markAt('an exFAT file system', 'exfat dos', 'EXFAT   ', 3), isInUse: isExfatInUse },
   {
     what: 'a FAT file system',
     types: 'vfat',
@@ -102,14 +102,14 @@ const MARKS: readonly Mark[] = [
     places: () => [54, 82],
     isInUse: isFatInUse,
   },
-  at('an ISO 9660 file system', 'iso9660', 'CD001', 32 * KIB + 1),
-  at('a SquashFS file system', 'squashfs squashfs3', 'hsqs', 0),
-  at('an EROFS file system', 'erofs', '\xe2\xe1\xf5\xe0', KIB),
-  at('an APFS container', 'apfs', 'NXSB', 32),
-  at('a GFS2 file system', 'gfs gfs2', '\x01\x16\x19\x70', 64 * KIB),
-  at('an OCFS2 file system', 'ocfs2', 'OCFSV2', KIB, 2 * KIB, 4 * KIB, 8 * KIB),
+  markAt('an ISO 9660 file system', 'iso9660', 'CD001', 32 * KIB + 1),
+  markAt('a SquashFS file system', 'squashfs squashfs3', 'hsqs', 0),
+  markAt('an EROFS file system', 'erofs', '\xe2\xe1\xf5\xe0', KIB),
+  markAt('an APFS container', 'apfs', 'NXSB', 32),
+  markAt('a GFS2 file system', 'gfs gfs2', '\x01\x16\x19\x70', 64 * KIB),
+  markAt('an OCFS2 file system', 'ocfs2', 'OCFSV2', KIB, 2 * KIB, 4 * KIB, 8 * KIB),
   // At the end of the first page, whose size depends on the host.
-  at('swap space', 'swap', 'SWAPSPACE2', ...[4, 8, 16, 64].map((page) => page * KIB - 10)),
+  markAt('swap space', 'swap', 'SWAPSPACE2', ...[4, 8, 16, 64].map((page) => page * KIB - 10)),
   MBR,
 ]
 
@@ -127,10 +127,7 @@ export interface Probed extends Signature {
   readonly type: string
 }
 
-/**
- * Returns the signatures on a device: the common ones that it finds by their magic bytes, and the others that blkid has found. `bytes`: the
- * size of the device. `probed`: what blkid has found there; null if it couldn't be asked.
- */
+/** Returns the signatures on a device of this size: those in MARKS, and the others that blkid has `probed` (null: it wasn't asked). */
 export function signaturesOf(read: ReadAt, bytes: number, probed: readonly Probed[] | null = null): Signature[] {
   const has = (offset: number, magic: string): boolean =>
     offset >= 0 && String.fromCharCode(...read(offset, magic.length)) === magic
@@ -146,12 +143,15 @@ export function signaturesOf(read: ReadAt, bytes: number, probed: readonly Probe
   const hasOwnBootSector = found.some(({ what }) => /GPT|FAT|NTFS|BitLocker/.test(what))
   const own = found
     .filter((mark) => mark !== MBR || !hasOwnBootSector)
-    .map((mark) => ({
-      ...(mark.types === 'btrfs' && (read(BTRFS_DEVICES_AT, 1)[0] ?? 0) > 1
-        ? { what: 'a member of a Btrfs file system on several devices', isMember: true }
-        : { what: mark.what, isMember: mark.isMember === true }),
-      ...(mark.isInUse?.(read) === true && { isInUse: true as const }),
-      isUnconfirmed: !isConfirmed(mark),
-    }))
+    .map((mark) => ({ ...describeMark(mark, read), isUnconfirmed: !isConfirmed(mark) }))
   return [...own, ...(probed ?? []).filter((one) => !found.some((mark) => isSame(mark, one)))]
+}
+
+function describeMark(mark: Mark, read: ReadAt): Signature {
+  const spansDevices = mark.types === 'btrfs' && (read(BTRFS_DEVICES_AT, 1)[0] ?? 0) > 1
+  return {
+    what: spansDevices ? 'a member of a Btrfs file system on several devices' : mark.what,
+    isMember: spansDevices || mark.isMember === true,
+    ...(mark.isInUse?.(read) === true && { isInUse: true }),
+  }
 }

@@ -115,7 +115,7 @@ export class JsonStore extends HttpStore {
     return typeof generation === 'string' ? this.withCondition(get, generation) : super.pinnedTo(answer, get)
   }
 
-  /** A plain upload has no place for a storage class. */
+  /** A plain upload has no place for a storage class, so an object with one is sent as a resumable upload of one chunk. */
   protected override partSize(size: number, wanted: number | null, call?: Call): number | null {
     return super.partSize(size, wanted) ?? (this.optionsOf(call).storageClass === undefined ? null : Math.max(1, size))
   }
@@ -136,7 +136,7 @@ export class JsonStore extends HttpStore {
     const query = URL.parse(String(begun.headers.location))?.search.slice(1)
     if (query === undefined) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
     // Google may store only the start of a chunk. Its answer says how much it has, and the next chunk starts there.
-    for (let offset = 0, stuck = 0; stuck < STUCK_MAX;) {
+    for (let offset = 0, chunksInVain = 0; chunksInVain < STUCK_MAX;) {
       const end = Math.min(size, offset + partBytes)
       const extra = ['content-range', `bytes ${offset === size ? '*' : `${offset}-${end - 1}`}/${size}`] as const
       const body = bodyOf(upload, offset, end - offset)
@@ -152,9 +152,10 @@ export class JsonStore extends HttpStore {
         isLongCall: end === size,
       })
       if (status !== INCOMPLETE) return
-      const stored = Math.min(end, Number(/^bytes=0-(\d+)$/.exec(String(headers.range))?.[1] ?? -1) + 1)
+      const lastStoredByte = Number(/^bytes=0-(\d+)$/.exec(String(headers.range))?.[1] ?? -1)
+      const stored = Math.min(end, lastStoredByte + 1)
       if (stored < end) this.endpoint.onRepeat(false)
-      stuck = stored > offset ? 0 : stuck + 1
+      chunksInVain = stored > offset ? 0 : chunksInVain + 1
       offset = stored
     }
     throw new IoError('STORE_REFUSED', 'the upload makes no progress: the storage keeps none of the chunks')

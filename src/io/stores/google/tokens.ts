@@ -71,10 +71,7 @@ const tokenText = z.string().regex(/^[!-~]+$/)
 const tokenAnswer = z.object({ access_token: tokenText, expires_in: z.number().default(3600) })
 const impersonationAnswer = z.object({ accessToken: tokenText, expireTime: z.iso.datetime({ offset: true }) })
 
-/**
- * Fetches an access token with a Google credentials file. `text`: the file's JSON. The message of an error completes "Cannot get a token
- * with FILE: ".
- */
+/** Fetches an access token with the JSON of a credentials file. An error's message completes "Cannot get a token with FILE: ". */
 export async function tokenOfAccount(text: string, access: IssuerAccess): Promise<Token> {
   const account = accountFile.safeParse(parse(text)).data
   if (account === undefined) {
@@ -98,6 +95,7 @@ async function issue(account: OwnAccount, scope: string, access: IssuerAccess): 
   return await redeem(account.token_uri, grantOf(account, scope), access, "check the key, and this machine's clock")
 }
 
+/** Posts an OAuth grant to `url`, and returns the token that it gets for it. `advice` ends the message of a refusal. */
 async function redeem(
   url: string,
   grant: Record<string, string>,
@@ -113,6 +111,7 @@ async function redeem(
   return { token: given.access_token, expiresAt: Date.now() + 1000 * given.expires_in }
 }
 
+/** Returns the OAuth grant of an account: a user's refresh token, or a JWT that a service account has signed. */
 function grantOf(account: Exclude<OwnAccount, ExternalAccount>, scope: string): Record<string, string> {
   if (account.type === 'authorized_user') {
     const { client_id, client_secret, refresh_token } = account

@@ -7,18 +7,22 @@ export const HEAD_BYTES_MAX = 64 * 1024
 
 const STATUS_LINE = /^HTTP\/1\.[01] [1-9]\d\d[ \r]/
 const TRAILER = /^[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*\r\n$/
-/** By byte: 2 if it may be in the name of a header, 1 if only in its value, else 0. */
+/** By byte: IN_NAME if it may be in the name of a header, 1 if only in its value, else FORBIDDEN. */
 const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
   const text = String.fromCharCode(byte)
   return Number(TRAILER.test(`${text}:\r\n`)) + Number(TRAILER.test(`a:${text}\r\n`))
 })
+const FORBIDDEN = 0
+const IN_NAME = 2
 /** The headers that say where the answer ends, and what becomes of the connection. */
 const FRAMING = ['content-length', 'transfer-encoding', 'connection', 'keep-alive'] as const
 const CHUNK_SIZE = /^0*([\da-f]{1,13})[ \t]*(?:;[\t -~\x80-\xff]*)?\r\n$/i
 /** Values of `transfer-encoding`. Some proxies repeat the header of the server behind them, but make chunks only once. */
 const CHUNKED = /^(?:,[ \t]*chunked[ \t]*)+$/i
 const UNCODED = /^,[ \t]*identity[ \t]*$/i
-const [LF, CR, COLON] = [10, 13, 58]
+const [LF, CR, SPACE, ZERO, COLON] = [10, 13, 32, 48, 58]
+/** Setting this bit makes a capital letter small. */
+const SMALL_BIT = 32
 const NO_LENGTH = -1
 /** The usual value of `connection`, which needn't be copied. */
 const KEEP_ALIVE = ',keep-alive'
@@ -39,6 +43,10 @@ export class MalformedAnswer extends IoError {
   }
 }
 
+/**
+ * After the `head` comes a `body` of known length, or one that lasts `until close`, or chunks: `size`, `chunk` and `chunk end` for each,
+ * and `trailers` after the size 0.
+ */
 type State = 'head' | 'body' | 'until close' | 'size' | 'chunk' | 'chunk end' | 'trailers' | 'done'
 
 /** Parses HTTP/1.1 responses from bytes that arrive in any pieces, and passes head and body to a sink. */
@@ -57,7 +65,7 @@ export class AnswerParser {
   #room = 0
   /** Bytes until the end of the body or chunk. */
   #left = 0
-  /** Of the latest head. NaN if it is wrong. */
+  /** The Content-Length of the latest head. NaN if it is wrong. */
   #length = NO_LENGTH
   /** The values of its other framing headers, each behind a comma. */
   #coding = ''
@@ -108,6 +116,7 @@ export class AnswerParser {
     if (this.#room < 0) throw new MalformedAnswer(`its headers have more than ${HEAD_BYTES_MAX / 1024} KiB`)
   }
 
+  /** Reads a head, or the next piece of one, and returns the position after it. Most heads arrive whole, and are scanned in place. */
   #readHead(bytes: Buffer, from: number, length: number, sink: AnswerSink): number {
     const to = Math.min(length, from + HEAD_BYTES_MAX + 1)
     if (this.#held === '') {
@@ -123,20 +132,25 @@ export class AnswerParser {
         return end
       }
     }
+    return this.#collectHead(bytes, from, to, sink)
+  }
+
+  /** Holds the pieces of a head until its end has arrived. */
+  #collectHead(bytes: Buffer, from: number, to: number, sink: AnswerSink): number {
     const text = bytes.toString('latin1', from, to)
-    const near = this.#tail + text
-    const end = near.indexOf('\r\n\r\n')
+    const withTail = this.#tail + text
+    const end = withTail.indexOf('\r\n\r\n')
     const used = end < 0 ? text.length : end + 4 - this.#tail.length
     this.#spend(used)
-    const isYoung = this.#held.length < 5
+    const isProtocolUnchecked = this.#held.length < 'HTTP/'.length
     this.#held += text.slice(0, used)
-    this.#tail = near.slice(-3)
+    this.#tail = withTail.slice(-3)
     if (end >= 0) {
       const head = this.#held
       this.#held = this.#tail = ''
       if (this.#scan(Buffer.from(head, 'latin1'), 0, head.length) < 0) throw badHead()
       this.#begin(head.slice(0, -2), sink)
-    } else if ((isYoung && !'HTTP/'.startsWith(this.#held.slice(0, 5))) || /[^\r]\n/.test(near)) {
+    } else if ((isProtocolUnchecked && !'HTTP/'.startsWith(this.#held.slice(0, 5))) || /[^\r]\n/.test(withTail)) {
       // A server with another protocol may never send the end of a head.
       throw badHead()
     }
@@ -149,8 +163,9 @@ export class AnswerParser {
     this.#coding = this.#connection = this.#keepAlive = ''
     let name: (typeof FRAMING)[number] | null = null
     for (let at = from; ;) {
+      // Each round reads a value up to the end of its line, and then the next name. The status line counts as the first value.
       const value = at
-      while (at < to && KINDS[bytes[at] as number] !== 0) at++
+      while (at < to && KINDS[bytes[at] as number] !== FORBIDDEN) at++
       if (at + 4 > to || bytes[at] !== CR || bytes[at + 1] !== LF) return -1
       if (name === 'content-length') this.#length = this.#length === NO_LENGTH ? numberIn(bytes, value, at) : Number.NaN
       else if (name === 'connection' && this.#connection === '' && spells(bytes, value, at, ' keep-alive'))
@@ -164,7 +179,7 @@ export class AnswerParser {
       at += 2
       if (bytes[at] === CR && bytes[at + 1] === LF) return at + 2
       const line = at
-      while (at < to && KINDS[bytes[at] as number] === 2) at++
+      while (at < to && KINDS[bytes[at] as number] === IN_NAME) at++
       if (at === line || at === to || bytes[at] !== COLON) return -1
       name = null
       for (const known of FRAMING) if (spells(bytes, line, at, known)) name = known
@@ -172,10 +187,11 @@ export class AnswerParser {
     }
   }
 
-  /** After `#scan`. `head`: with the line break of its last line. */
+  /** Chooses how to read the body by the framing that `#scan` has noted, and tells the sink. `head`: with the line break of its last line. */
   #begin(head: string, sink: AnswerSink): void {
     if (!STATUS_LINE.test(head)) throw badHead()
-    const status = head.charCodeAt(9) * 100 + head.charCodeAt(10) * 10 + head.charCodeAt(11) - 111 * 48
+    // In "HTTP/1.1 200", the minor version is at position 7, and the status at 9.
+    const status = digitAt(head, 9) * 100 + digitAt(head, 10) * 10 + digitAt(head, 11)
     if (status === 101) throw new MalformedAnswer('it switches to another protocol')
     if (status < 200) return
     const length = this.#length
@@ -220,25 +236,27 @@ export class AnswerParser {
   }
 }
 
+const digitAt = (text: string, at: number): number => text.charCodeAt(at) - ZERO
 const badHead = (): Error => new MalformedAnswer("its head can't be read; check the endpoint's port, and http or https")
 const badChunk = (): Error => new MalformedAnswer("its chunks can't be read")
 
 /** `word` has small letters; the bytes may have capitals. */
 function spells(bytes: Buffer, from: number, to: number, word: string): boolean {
   if (to - from !== word.length) return false
-  for (let i = 0; i < word.length; i++) if (((bytes[from + i] as number) | 32) !== word.charCodeAt(i)) return false
+  for (let i = 0; i < word.length; i++)
+    if (((bytes[from + i] as number) | SMALL_BIT) !== word.charCodeAt(i)) return false
   return true
 }
 
 /** NaN unless there are digits for a number below 10 ** 15, with nothing but blanks around them. */
 function numberIn(bytes: Buffer, from: number, to: number): number {
   let [at, end] = [from, to]
-  while (at < end && (bytes[at] as number) <= 32) at++
-  while (at < end && (bytes[end - 1] as number) <= 32) end--
+  while (at < end && (bytes[at] as number) <= SPACE) at++
+  while (at < end && (bytes[end - 1] as number) <= SPACE) end--
   if (at === end) return Number.NaN
   let number = 0
   for (; at < end; at++) {
-    const digit = (bytes[at] as number) - 48
+    const digit = (bytes[at] as number) - ZERO
     if (digit < 0 || digit > 9) return Number.NaN
     number = number * 10 + digit
   }
@@ -253,10 +271,7 @@ function keepsAlive(isUsual: boolean, connection: string): boolean {
   return !options.includes('close') && (isUsual || options.includes('keep-alive'))
 }
 
-/**
- * Parses the headers of a response from the `head` that `onHead` got. Most answers are never asked for a header, so the parser doesn't
- * collect them.
- */
+/** Parses the `head` that `onHead` got. Most answers are never asked for a header, so the parser doesn't collect them. */
 export function headersIn(head: string): AnswerHeaders {
   const headers: Record<string, string | string[] | undefined> = Object.create(null)
   for (const line of head.split('\r\n').slice(1, -1)) {

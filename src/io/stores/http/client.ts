@@ -20,7 +20,7 @@ const REFUSED_MS = { file: 100, issuer: 10_000 } as const
 /** Longer timers fire at once. */
 const TIMER_MS_MAX = 24 * 3600_000
 
-/** Null if the credentials never change, else ms. */
+/** Returns the time until the next renewal, ms. Null if the credentials never change. */
 function untilRenewal({ expiresAt, isFromFile }: Access): number | null {
   if (expiresAt === null) return isFromFile === true ? READ_AGAIN_MS : null
 
@@ -30,10 +30,7 @@ function untilRenewal({ expiresAt, isFromFile }: Access): number | null {
   return Math.min(TIMER_MS_MAX, Math.max(againMs, leftMs - RENEW_AHEAD_MS))
 }
 
-/**
- * Opens the stores of one object storage service with one set of credentials, and renews those credentials. Its stores share connections.
- * It serves one stage on one thread.
- */
+/** Opens the stores of the service, and renews their credentials. */
 export class ServiceClient {
   readonly #service: Service
   readonly #choice: Choice
@@ -43,7 +40,7 @@ export class ServiceClient {
   readonly #endpoints = new Map<string, { readonly endpoint: Endpoint; readonly uri: string }>()
   readonly #buffers = new BodyBuffers()
   #access: Access
-  #renewal: ReturnType<typeof setTimeout> | null = null
+  #renewalTimer: ReturnType<typeof setTimeout> | null = null
   #renewing: Promise<void> | null = null
   #refusedAt = Number.NEGATIVE_INFINITY
   readonly #cancelled = new AbortController()
@@ -75,11 +72,11 @@ export class ServiceClient {
 
   #planRenewal(): void {
     const waitMs = untilRenewal(this.#access)
-    if (this.#renewal !== null) clearTimeout(this.#renewal)
+    if (this.#renewalTimer !== null) clearTimeout(this.#renewalTimer)
     if (waitMs === null || this.#cancelled.signal.aborted) return
 
-    this.#renewal = setTimeout(() => void this.#renew(), waitMs)
-    this.#renewal.unref()
+    this.#renewalTimer = setTimeout(() => void this.#renew(), waitMs)
+    this.#renewalTimer.unref()
   }
 
   async #renewAfterRefusal(): Promise<void> {
@@ -132,7 +129,7 @@ export class ServiceClient {
   /** Ends all current operations, and later ones too. */
   cancel(): void {
     this.#cancelled.abort()
-    if (this.#renewal !== null) clearTimeout(this.#renewal)
+    if (this.#renewalTimer !== null) clearTimeout(this.#renewalTimer)
     for (const { endpoint } of this.#endpoints.values()) endpoint.cancel()
   }
 

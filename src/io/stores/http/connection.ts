@@ -72,8 +72,8 @@ export class Connection implements AnswerSink {
   /** Bytes of the body in the write that is under way. */
   #writing = 0
   #status = 0
-  /** Time since it was opened or last used, as `age` has counted it; -1 if that was after its last call. */
-  #quietMs = -1
+  /** Time since it was opened or last used, as `age` has counted it. Null if that was after the last call of `age`. */
+  #quietMs: number | null = null
   #joined: Buffer | null = null
 
   constructor(dial: Dial, ticket: number, source = 0) {
@@ -109,7 +109,7 @@ export class Connection implements AnswerSink {
   leaveAddress(): void {
     if (this.#state === 'connecting') {
       this.#socket.destroy()
-      this.#quietMs = -1
+      this.#quietMs = null
       this.#connect()
     } else if (this.#receiver === null) this.close()
     else this.#isLeaving = true
@@ -154,7 +154,7 @@ export class Connection implements AnswerSink {
 
   /** Ends the connection if it has been connecting or idle for too long. Call it every `ms`; this spares each connection a timer. */
   age(ms: number): void {
-    this.#quietMs = this.#quietMs < 0 ? 0 : this.#quietMs + ms
+    this.#quietMs = this.#quietMs === null ? 0 : this.#quietMs + ms
     if (this.#state === 'connecting') {
       if (this.#quietMs >= CONNECT_MS)
         this.#fail(new IoError('CONNECTION_LOST', `no connection within ${CONNECT_MS / 1000} s`, NO_ANSWER))
@@ -167,8 +167,9 @@ export class Connection implements AnswerSink {
     return Math.min(KEEP_ALIVE_MS, this.#parser.idleSeconds * 1000 - KEEP_ALIVE_MARGIN_MS)
   }
 
+  /** Sends a small body in one piece with the head, a larger Buffer right behind it, and a stream chunk by chunk. */
   #write(head: string, body: Buffer | BodyStream | undefined): void {
-    this.#quietMs = -1
+    this.#quietMs = null
     if (body === undefined || body.length === 0) this.#socket.write(head, 'latin1')
     else if (!('open' in body) && head.length + body.length <= JOINED_BYTES) this.#writeJoined(head, body)
     else {
@@ -197,6 +198,7 @@ export class Connection implements AnswerSink {
     if (isOneWrite) this.#socket.uncork()
   }
 
+  /** Writes each chunk when the socket has taken the one before. `sendOrder` gives the connections of a thread their turns. */
   #stream(head: string, body: BodyStream): void {
     const chunks = body.open('encrypted' in this.#socket)
     let left = body.length
@@ -242,13 +244,13 @@ export class Connection implements AnswerSink {
     if (error != null) return
     this.#receiver?.onSent?.(this.#writing)
     this.#isSending = false
-    this.#quietMs = -1
+    this.#quietMs = null
     if (this.#parser.isDone) this.#end(true)
   }
 
   #read(bytes: Buffer, length: number): true {
     if (this.#state === 'closed') return true
-    this.#quietMs = -1
+    this.#quietMs = null
     let used: number
     try {
       used = this.#parser.push(bytes, length, this)
@@ -282,6 +284,7 @@ export class Connection implements AnswerSink {
     receiver?.onEnd()
   }
 
+  /** The server has closed the connection. `isComplete`: that has left no answer unfinished. */
   #onClose(isComplete: boolean): void {
     if (isComplete) this.#end(false)
     if (this.#state === 'closed') return

@@ -1,4 +1,7 @@
-/** The connections to one host. If its name has several addresses, requests take turns among them. */
+/**
+ * The connections to one host. If its name has several addresses, requests take turns among them: each gets a ticket from addresses.ts,
+ * and `ticket % addresses` is the position of its address. A survey (host-name.ts) looks the name up often enough to see all addresses.
+ */
 
 import type { LookupAddress } from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
@@ -174,6 +177,7 @@ export class Connections {
     return name?.isKnown === false ? ` (DNS has given no address for ${name.host})` : ''
   }
 
+  /** Opens `count` connections before a load, so that its first requests needn't wait for them. */
   async openAhead(count: number): Promise<void> {
     const opened = Array.from({ length: count }, () => this.take())
     const until = performance.now() + AHEAD_MS.most
@@ -203,6 +207,7 @@ export class Connections {
     this.#ticks = null
   }
 
+  /** Opens a connection to the ticket's address, or else to the following ones. `source`: the position of the local address to use. */
   #open(ticket: number, source: number): Connection {
     /** The addresses in the order in which they are tried. */
     let order: Answer = []
@@ -249,10 +254,12 @@ export class Connections {
     } while (connection.isConnecting)
   }
 
+  /** After a connection wasn't made: reports if the name server was too slow to tell of other addresses. */
   #noteLateName(): void {
     if (this.#name !== null && this.#name.lagMs > LATE_MS) this.#watch?.onLateName?.(this.#name.host)
   }
 
+  /** Returns the function that opens a socket: plain, with TLS, or through a proxy. `tryNext` is for one with a source address. */
   #dial(way: Way, tryNext: () => void, onConnect: (socket: net.Socket) => void): Dial {
     return (onread, onOpen, onLayer) => {
       const onReady = (): void => {

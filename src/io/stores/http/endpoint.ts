@@ -87,10 +87,7 @@ interface Merged {
   readonly all: readonly Header[]
 }
 
-/**
- * Sends the HTTP requests to one URL of an object storage. It signs them, enforces their deadlines, limits their retries, and notices if
- * the server falls silent.
- */
+/** Signs and sends the requests to one URL. It enforces their deadlines, limits their retries, and notices a silent server. */
 export class Endpoint implements OperationHost {
   readonly rules: Access
   readonly connections: Connections
@@ -275,6 +272,7 @@ export class Endpoint implements OperationHost {
     return this.#heads.write(request.method, this.targetOf(request), headers, request.body?.length ?? 0)
   }
 
+  /** Signs the headers of the plan, of the op and of the request. Later ones win, and only a request that `creates` gets OF_OBJECTS. */
   #headersFor(request: HttpRequest): string[] {
     const { headers = NO_HEADERS, call, creates = false } = request
     const ofOp = call?.options?.headers
@@ -312,13 +310,8 @@ export class Endpoint implements OperationHost {
     const headers = [...this.#options.headers, ...Object.entries(request?.call?.options?.headers ?? {})]
     const secrets = [...this.authorizer.secrets, ...this.#formerSecrets]
     const shown = secrets.reduce((rest, secret) => (secret === '' ? rest : rest.replaceAll(secret, '***')), text)
-    return masked(
-      shown,
-      masksOf(
-        {},
-        headers.map(([, value]) => value),
-      ),
-    )
+    const values = headers.map(([, value]) => value)
+    return masked(shown, masksOf({}, values))
   }
 
   payRepeat(isTimeout: boolean): number {
@@ -334,6 +327,7 @@ export class Endpoint implements OperationHost {
     this.#options.onRepeat(isThrottle)
   }
 
+  /** Takes an operation off `#underWay`, by moving the last one to its position. */
   onEnd(operation: Operation, isSuccess: boolean): void {
     const last = this.#underWay.pop()
     if (last !== undefined && last !== operation) {

@@ -103,10 +103,7 @@ export class MayBeMissing extends IoError {
   }
 }
 
-/**
- * Tells whether a response rejects the credentials, so that other ones may help. `code`: the server's error code; the answer to a HEAD has
- * none.
- */
+/** Tells whether a response rejects the credentials. `code`: the server's error code; the answer to a HEAD has none. */
 export function refusesCredentials(status: number, code: string): boolean {
   return status === 401 || status === 403 || (status === 400 && (code === '' || BAD_TOKENS.has(code)))
 }
@@ -144,10 +141,7 @@ export interface FailedAnswer {
   readonly isPartOfBatch?: boolean
 }
 
-/**
- * Turns an error response into an IoError with a stable code, and advice for common cases. `redact`: removes credentials from the server's
- * message.
- */
+/** Turns an error response into an IoError, with advice for common cases. `redact` removes credentials from the server's message. */
 export function answerError(answer: FailedAnswer, redact: (text: string) => string): IoError {
   const { status, text } = answer
   const fault = parseFault(text, answer.headers)
@@ -213,8 +207,8 @@ function whereToAsk({ headers }: FailedAnswer, fault: Fault): string {
     /^[\w-]{1,40}$/.test(`${name ?? ''}`),
   )
   if (region !== undefined) return `use the region ${region} (AWS_REGION) and its endpoint`
-  const told = /^[\w.:[\]-]{1,200}$/.test(host) ? `: the storage refers to ${host}` : ''
-  return `check the region (AWS_REGION) and the endpoint${told}`
+  const detail = /^[\w.:[\]-]{1,200}$/.test(host) ? `: the storage refers to ${host}` : ''
+  return `check the region (AWS_REGION) and the endpoint${detail}`
 }
 
 const SENTENCES = {
@@ -232,10 +226,7 @@ function kindOf(answer: FailedAnswer, code: string): keyof typeof SENTENCES {
   return status === 401 || status === 403 ? 'FORBIDDEN' : 'STORE_REFUSED'
 }
 
-/**
- * Tells whether a response says that the storage is throttling. This is the one meaning of "busy": for the retries of a workload, the waits
- * of a prepare, and the overload of a search.
- */
+/** Tells whether the storage is throttling. Retries, the waits of a prepare and the overload of a search all use this one rule. */
 export function isBusy({ status, text }: FailedAnswer, code: string): boolean {
   return status === 503 || status === 429 || BUSY_CODES.has(code) || BUSY_REASON.test(text)
 }
@@ -270,10 +261,10 @@ export function transportError(error: unknown, trust?: Trust): IoError {
   if (refused !== null) return refused
   const code = transportCode(error)
   // OpenSSL's own text has the ID of a thread, so equal errors would look different. Its code has the reason.
-  const told = code.startsWith('ERR_SSL_')
+  const detail = code.startsWith('ERR_SSL_')
     ? "TLS failed: check the server's TLS settings and its log"
     : clean(messageOf(error))
-  const message = code === '' ? told : `${TRANSPORT[code] ?? told} (${code})`
+  const message = code === '' ? detail : `${TRANSPORT[code] ?? detail} (${code})`
   if (code === 'ECONNRESET' || code === 'EPIPE') return new HungUp(message)
   const errorClass = code.startsWith('ERR_SSL_') ? 'unreachable' : classOf({ code })
   return new IoError('CONNECTION_LOST', message, { errorClass })

@@ -1,4 +1,7 @@
-/** One request with its repetitions. It gets the answers from its connection. */
+/**
+ * One HTTP request with its repetitions. Each attempt begins in `start`. Its connection then calls `onSent`, `onHead` and `onBody`, and at
+ * last `onEnd` or `onError`. These two lead to one of `#repeat`, `#succeed` and `#fail`. The endpoint may `cut` it off at any time.
+ */
 
 import { StringDecoder } from 'node:string_decoder'
 import { causeCodeOf, IoError } from '../../../shared/io-errors.ts'
@@ -64,10 +67,7 @@ export interface HttpRequest {
   readonly deadline?: number
 }
 
-/**
- * Holds the status, the head and the body's size of a response, and the body as text unless it is an object's data. Headers are parsed at
- * the first use.
- */
+/** An answer. It has its body as `text`, unless that is an object's data. Headers are parsed at the first use. */
 export class HttpResponse {
   readonly status: number
   /** Size of the body. */
@@ -121,7 +121,7 @@ export interface OperationHost {
   headFor(request: HttpRequest): string
   /** Removes credentials and the values of the plan's headers from a server's message. */
   redact(text: string, request: HttpRequest): string
-  /** Returns what a repetition costs; 0 if there were too many lately. */
+  /** Takes tokens for a repetition from the budget, and returns their number. 0: there were too many repetitions lately. */
   payRepeat(isTimeout: boolean): number
   onRepeat(isThrottle: boolean): void
   onEnd(operation: Operation, isSuccess: boolean): void
@@ -146,27 +146,25 @@ const LONG_CALLS: ReadonlySet<RequestKind> = new Set([
   'batch',
 ])
 
-/**
- * Sends one HTTP request, and retries it after transient errors or with renewed credentials. It checks the response, and resolves with it
- * or rejects with an IoError.
- */
+/** Retries after transient errors, or with renewed credentials. It resolves with a checked response, or rejects with an IoError. */
 export class Operation implements Receiver {
   readonly request: HttpRequest
   /** By `performance.now()`; infinite if there is none. */
   readonly deadline: number
-  /** What the latest repetition has cost; 0 if there was none. */
+  /** The tokens that the latest repetition has taken from the endpoint's budget; 0 if there was none. */
   repeatCost = 0
-  /** Among the operations that its endpoint has under way. */
+  /** Its index in its endpoint's list of operations under way. */
   position = 0
   /** Time since its last progress as `SilenceWatch` counts it, and the part of it up to the last answer to a probe. */
   quietMs = 0
   excusedMs = 0
-  /** Bytes since its last progress. */
-  #moved = 0
-  /** Of the current attempt: bytes that the socket has taken, and those that were still in the kernel at the last look (-1: no look). */
-  #sent = 0
-  #queued = -1
+  #bytesSinceProgress = 0
+  /** Bytes of the current attempt that the socket has taken. */
+  #sentBytes = 0
+  /** Those that were still in the kernel at the last look. Null if the socket has taken more since. */
+  #queuedBytes: number | null = null
   #sendsSince = 0
+  /** The host's `authorizer` when the current attempt began. If it has another one now, the credentials are newer. */
   #signedWith: object | null = null
   #hasRenewed = false
   readonly #host: OperationHost
@@ -176,14 +174,15 @@ export class Operation implements Receiver {
   #connection: Connection | null = null
   #attempt = 0
   /** When the current attempt began; 0 if it isn't timed. */
-  #since = 0
+  #timedFrom = 0
   #isOver = false
   #timer: ReturnType<typeof setTimeout> | null = null
   /** Of the current attempt, once its head has arrived. */
   #answer: HttpResponse | null = null
   /** Decodes a body that is kept as text, piece by piece. Copies of the pieces would cost more than parsing a listing. */
   #decoder: StringDecoder | null = null
-  #wrong: unknown = null
+  /** What the request's `onHead` or `onData` has thrown. The operation fails with it when the answer is complete. */
+  #callbackError: unknown = null
 
   constructor(
     request: HttpRequest,
@@ -201,9 +200,9 @@ export class Operation implements Receiver {
 
   start(): void {
     const { request } = this
-    if (this.#sent > 0) request.call?.progress?.addBytes(-this.#sent)
-    this.#sent = 0
-    this.#queued = -1
+    if (this.#sentBytes > 0) request.call?.progress?.addBytes(-this.#sentBytes)
+    this.#sentBytes = 0
+    this.#queuedBytes = null
     this.#attempt++
     this.#answer = null
     this.#decoder = null
@@ -216,42 +215,40 @@ export class Operation implements Receiver {
       this.#failSoon(transportError(error))
       return
     }
-    this.#since = request.isProbe === true ? 0 : this.#host.connections.startTime()
+    this.#timedFrom = request.isProbe === true ? 0 : this.#host.connections.startTime()
     this.#connection.send(head, request.body, request.method === 'HEAD', this)
   }
 
   /** Whether it waits for work that can't show progress. */
   get isLongCall(): boolean {
     const { kind, body, isLongCall = LONG_CALLS.has(kind) } = this.request
-    const isSending = body !== undefined && 'open' in body && this.#sent < body.length
+    const isSending = body !== undefined && 'open' in body && this.#sentBytes < body.length
     return isLongCall && !isSending
   }
 
   onSent(bytes: number): void {
-    if (this.#sent === 0) this.#sendsSince = performance.now()
-    this.#sent += bytes
-    this.#queued = -1
+    if (this.#sentBytes === 0) this.#sendsSince = performance.now()
+    this.#sentBytes += bytes
+    this.#queuedBytes = null
     this.request.call?.progress?.addBytes(bytes)
-    this.#move(bytes)
+    this.#noteBytes(bytes)
   }
 
-  /**
-   * Counts a change of the socket's send queue as progress: a full queue only grows after the storage has taken bytes. `queues`: see
-   * `readSendQueues`.
-   */
+  /** Counts a change of the socket's send queue (`readSendQueues`) as progress: a full one only grows after the storage took bytes. */
   noteQueue(queues: ReadonlyMap<string, number>): void {
     const queued = queues.get(this.#connection?.ports ?? '')
     if (queued === undefined) return
 
-    if (this.#queued >= 0) this.#move(Math.abs(queued - this.#queued))
-    this.#queued = queued
+    if (this.#queuedBytes !== null) this.#noteBytes(Math.abs(queued - this.#queuedBytes))
+    this.#queuedBytes = queued
   }
 
-  #move(bytes: number): void {
-    this.#moved += bytes
-    if (this.#moved < PROGRESS_BYTES) return
+  /** Reports progress for each PROGRESS_BYTES that were sent or received. */
+  #noteBytes(bytes: number): void {
+    this.#bytesSinceProgress += bytes
+    if (this.#bytesSinceProgress < PROGRESS_BYTES) return
 
-    this.#moved %= PROGRESS_BYTES
+    this.#bytesSinceProgress %= PROGRESS_BYTES
     const isFilling = this.#answer === null && performance.now() - this.#sendsSince < FILL_MS
     if (isFilling) return
 
@@ -277,7 +274,7 @@ export class Operation implements Receiver {
     try {
       onHead(this.#answer)
     } catch (error) {
-      this.#wrong = error
+      this.#callbackError = error
     }
   }
 
@@ -286,18 +283,18 @@ export class Operation implements Receiver {
     answer.bytes += to - from
     if (answer.status < 300) {
       if (this.request.kind === 'get') this.request.call?.progress?.addBytes(to - from)
-      this.#move(to - from)
+      this.#noteBytes(to - from)
     }
 
     if (answer.status >= 300 || this.request.kind !== 'get') {
       this.#decoder ??= new StringDecoder()
       if (answer.bytes <= TEXT_BYTES_MAX) answer.text += this.#decoder.write(bytes.subarray(from, to))
-    } else if (this.request.onData !== undefined && this.#wrong === null) {
+    } else if (this.request.onData !== undefined && this.#callbackError === null) {
       try {
         this.request.onData(bytes.subarray(from, to))
       } catch (error) {
         // Read the rest anyway, so the connection can be used again.
-        this.#wrong = error
+        this.#callbackError = error
       }
     }
   }
@@ -313,36 +310,40 @@ export class Operation implements Receiver {
     const isThrottle = isRefused && isBusy(answer, code)
     if (this.request.isProbe !== true) this.#host.onAnswer(isThrottle)
 
-    const wrong = (isRefused ? null : falseSuccess(this.request.kind, answer)) ?? this.#wrong
-    if (isRefused && this.request.tolerates?.(status, code) !== true) {
-      if (status === 500 && !isThrottle && this.request.call?.mayBeMissing === true)
-        return this.#fail(new MayBeMissing())
-      if (isPassing(answer, code) && this.#repeat(isThrottle, false, pauseAsked(answer))) return
-      const error = answerError(answer, (words) => this.#host.redact(words, this.request))
-      if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
-      else this.#fail(error)
-    } else if (text !== '' && answer.bytes > TEXT_BYTES_MAX) {
-      const limit = `the limit is ${TEXT_BYTES_MAX / 2 ** 20} MiB. Check that the server sends its listings in pages`
-      const message = `the answer is too long to be read: it has ${answer.bytes} bytes, and ${limit}`
-      this.#fail(new IoError('TRUNCATED', message, NO_ANSWER))
-    } else if (text !== '' && status < 300 && breaksOff(text)) {
-      this.request.onLostAnswer?.()
-      // As with a lost connection, only a POST is repeated.
-      if (this.request.method === 'POST' && this.#repeat(false, false, 0)) return
-      this.#fail(
-        new IoError('TRUNCATED', `the answer breaks off after ${answer.bytes} bytes: its XML has no end`, NO_ANSWER),
-      )
-    } else if (wrong !== null) {
-      this.#fail(transportError(wrong))
-    } else {
-      // A part or a page is progress of the operation that it belongs to.
-      if (this.request.deadline !== undefined) this.request.call?.progress?.note()
-      this.#end(true)
-      try {
-        this.#resolve(answer)
-      } catch (error) {
-        this.#reject(error)
-      }
+    const wrong = (isRefused ? null : falseSuccess(this.request.kind, answer)) ?? this.#callbackError
+    const isText = text !== ''
+    if (isRefused && this.request.tolerates?.(status, code) !== true) this.#onRefusal(answer, code, isThrottle)
+    else if (isText && answer.bytes > TEXT_BYTES_MAX) this.#fail(tooLongToRead(answer))
+    else if (isText && status < 300 && breaksOff(text)) this.#onBrokenXml(answer)
+    else if (wrong !== null) this.#fail(transportError(wrong))
+    else this.#succeed(answer)
+  }
+
+  #onRefusal(answer: HttpResponse, code: string, isThrottle: boolean): void {
+    const { status } = answer
+    if (status === 500 && !isThrottle && this.request.call?.mayBeMissing === true) return this.#fail(new MayBeMissing())
+    if (isPassing(answer, code) && this.#repeat(isThrottle ? 'throttle' : 'other', pauseAsked(answer))) return
+
+    const error = answerError(answer, (words) => this.#host.redact(words, this.request))
+    if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
+    else this.#fail(error)
+  }
+
+  #onBrokenXml({ bytes }: HttpResponse): void {
+    this.request.onLostAnswer?.()
+    // As with a lost connection, only a POST is repeated.
+    if (this.request.method === 'POST' && this.#repeat('other')) return
+    this.#fail(new IoError('TRUNCATED', `the answer breaks off after ${bytes} bytes: its XML has no end`, NO_ANSWER))
+  }
+
+  #succeed(answer: HttpResponse): void {
+    // A request with a deadline of its own is a part or a page, and so it is progress of the operation that it belongs to.
+    if (this.request.deadline !== undefined) this.request.call?.progress?.note()
+    this.#end(true)
+    try {
+      this.#resolve(answer)
+    } catch (error) {
+      this.#reject(error)
     }
   }
 
@@ -358,12 +359,13 @@ export class Operation implements Receiver {
     }
     const reason = transportError(error, this.#host.rules)
     // Another attempt would get the same certificate.
-    if (causeCodeOf(reason) !== BAD_CERTIFICATE && this.#repeat(false, reason.code === 'TIMED_OUT', 0)) return
+    if (causeCodeOf(reason) !== BAD_CERTIFICATE && this.#repeat(reason.code === 'TIMED_OUT' ? 'timeout' : 'other'))
+      return
     if (isUnconnected(error)) this.#failSoon(reason)
     else this.#fail(reason)
   }
 
-  /** A request that was refused has changed nothing, so this is safe even where no other request is repeated. */
+  /** Sends the request once more if there are newer credentials. A refused request has changed nothing, so that is always safe. */
   async #repeatIfRenewed(error: IoError): Promise<void> {
     const host = this.#host
     this.#hasRenewed = true
@@ -381,17 +383,18 @@ export class Operation implements Receiver {
     this.#timer = setTimeout(() => this.#fail(error), UNSENT_PAUSE_MS)
   }
 
+  /** Gives the connection back. `isClean`: the answer is complete, so it can be used again. */
   #release(isClean: boolean): void {
     const connection = this.#connection
     this.#connection = null
     if (connection === null) return
-    if (this.#since > 0) {
+    if (this.#timedFrom > 0) {
       const { status = 0, bytes = 0 } = this.#answer ?? {}
       const { kind, body } = this.request
       this.#host.connections.noteEnd(
         connection,
         kind,
-        this.#since,
+        this.#timedFrom,
         bytes + (body?.length ?? 0),
         isClean && status < 500,
       )
@@ -400,15 +403,19 @@ export class Operation implements Receiver {
   }
 
   /** True if there will be another attempt, after `pauseMs` at the earliest. */
-  #repeat(isThrottle: boolean, isTimeout: boolean, pauseMs: number): boolean {
+  #repeat(reason: 'throttle' | 'timeout' | 'other', pauseMs = 0): boolean {
     const { attempts, backoffMs, throttledBackoffMs } = this.#host.rules
+    const isThrottle = reason === 'throttle'
+    // The persistence repeats these by its own rules.
     if (isThrottle && this.#host.persistence !== undefined) return false
     if (this.#attempt >= attempts || pauseMs > RETRY_AFTER_MS_MAX || this.request.isProbe === true) return false
+
     const base = isThrottle ? throttledBackoffMs : backoffMs
     const wait = Math.max(pauseMs, Math.random() * Math.min(BACKOFF_MS_MAX, base * 2 ** (this.#attempt - 1)))
     if (wait >= this.#leftMs) return false
-    const cost = this.#host.payRepeat(isTimeout)
+    const cost = this.#host.payRepeat(reason === 'timeout')
     if (cost === 0) return false
+
     this.repeatCost = cost
     const { call } = this.request
     if (call?.retries !== undefined) call.retries++
@@ -417,6 +424,7 @@ export class Operation implements Receiver {
     return true
   }
 
+  /** The time until the deadline, or without one, until the operation is given up for its silence. */
   get #leftMs(): number {
     if (this.deadline !== Number.POSITIVE_INFINITY) return this.deadline - performance.now()
 
@@ -436,4 +444,9 @@ export class Operation implements Receiver {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#host.onEnd(this, isSuccess)
   }
+}
+
+function tooLongToRead({ bytes }: HttpResponse): IoError {
+  const limit = `the limit is ${TEXT_BYTES_MAX / 2 ** 20} MiB. Check that the server sends its listings in pages`
+  return new IoError('TRUNCATED', `the answer is too long to be read: it has ${bytes} bytes, and ${limit}`, NO_ANSWER)
 }

@@ -66,10 +66,7 @@ export interface UploadPart {
   readonly checksum: Header | null
 }
 
-/**
- * Calls `send` for each part of an upload, several at a time, and returns the results in the order of the parts. After an error, it starts
- * no more parts, waits for those under way, and throws.
- */
+/** Calls `send` for each part, several at a time, and returns the results in order. After an error, it only lets running parts end. */
 export async function sendParts<T>(upload: Upload, send: (part: UploadPart) => Promise<T>): Promise<T[]> {
   const { size, partBytes, content } = upload
   const count = Math.max(1, Math.ceil(size / partBytes))
@@ -128,13 +125,14 @@ export function bodyOf({ content, buffers, call }: Upload, offset: number, lengt
     length,
     open(isEncrypted) {
       const most = chunkBytes(content, isEncrypted)
-      // Contents are made from the start of a page.
+      // Contents are made from the start of a page. So the position in the body begins below 0, and those first bytes are skipped.
       let at = -(offset % PAGE_BYTES)
       let buffer: Buffer | null = null
       return {
         next() {
-          const ahead = Math.min(most, Math.ceil((length - at - SENT_BYTES) / PAGE_BYTES) * PAGE_BYTES)
-          const size = Math.min(Math.max(SENT_BYTES, ahead), length - at)
+          const left = length - at
+          const beforeLastChunk = Math.ceil((left - SENT_BYTES) / PAGE_BYTES) * PAGE_BYTES
+          const size = Math.min(left, Math.max(SENT_BYTES, Math.min(most, beforeLastChunk)))
           let chunk = content.prepared?.subarray(0, size)
           if (chunk === undefined) {
             buffer = buffers.take(size)

@@ -6,7 +6,7 @@
 import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { sleep } from '../../system/clock.ts'
 
-/** The longest pause after the first refusal, ms. It doubles with each refusal; the actual pause is between its half and all of it. */
+/** The longestMs pause after the first refusal, ms. It doubles with each refusal; the actual pause is between its half and all of it. */
 const FIRST_PAUSE_MS = 200
 /** A request is tried at least this often before the limit, unless the server asks for longer pauses. */
 const TRIES_MIN = 10
@@ -44,10 +44,7 @@ export interface Repeater {
   onRepeat(isThrottle: boolean): void
 }
 
-/**
- * Retries throttled requests with a growing backoff, for work that has to get done, such as a prepare. It gives up once no request has
- * succeeded for `limitMs`.
- */
+/** Retries throttled requests with growing pauses, and gives up once no request has succeeded for `limitMs`. */
 export class Persistence {
   readonly #options: PersistenceOptions
   readonly #limitMs: number
@@ -89,8 +86,10 @@ export class Persistence {
 
       // "It doesn't exist" answers the question. S3 says that with "access denied" to whoever may not list the bucket.
       if (['NOT_FOUND', 'FORBIDDEN'].includes(codeOf(failure))) this.noteSuccess()
-      else if (codeOf(failure) !== 'CANCELLED' && this.#options.onGiveUp !== undefined)
+      else if (codeOf(failure) !== 'CANCELLED' && this.#options.onGiveUp !== undefined) {
+        // It isn't sent again, but it counts towards the limit.
         await this.#wait(failure, 0, repeater)
+      }
       throw failure
     }
   }
@@ -122,15 +121,15 @@ export class Persistence {
   async backOff(busy: Busy, refusals: number, repeater: Repeater): Promise<void> {
     this.#waiting++
 
-    // Pauses only grow as far as needed: 16 refused lanes wait up to 3.2 s each, and the last one 0.2 s. Either way the storage gets
+    // Pauses only grow as far as growthMax: 16 refused lanes wait up to 3.2 s each, and the last one 0.2 s. Either way the storage gets
     // about seven attempts a second, and the last object still has many chances against the lanes of other agents.
     // If nothing succeeds, they grow further: to a tenth of that time.
-    const needed = Math.max(this.#waiting, this.#failingMs() / TRIES_MIN / FIRST_PAUSE_MS)
-    const growth = Math.min(2 ** (refusals - 1), needed)
-    const longest = Math.min(FIRST_PAUSE_MS * growth, this.#limitMs / TRIES_MIN)
-    const asked = Math.min(busy.pauseMs, this.#limitMs / 2)
+    const growthMax = Math.max(this.#waiting, this.#failingMs() / TRIES_MIN / FIRST_PAUSE_MS)
+    const growth = Math.min(2 ** (refusals - 1), growthMax)
+    const longestMs = Math.min(FIRST_PAUSE_MS * growth, this.#limitMs / TRIES_MIN)
+    const askedMs = Math.min(busy.pauseMs, this.#limitMs / 2)
     try {
-      await this.#wait(busy, Math.max(asked, (longest * (1 + Math.random())) / 2), repeater)
+      await this.#wait(busy, Math.max(askedMs, (longestMs * (1 + Math.random())) / 2), repeater)
     } finally {
       this.#waiting--
     }
@@ -139,8 +138,8 @@ export class Persistence {
   }
 
   /**
-   * Past the limit, it also waits for the requests that are still under way. A server that takes four uploads of ten minutes at a time
-   * refuses all others meanwhile, and is healthy.
+   * Pauses for `ms` after a failure, and gives up if nothing has succeeded within the limit. Before it gives up, it waits for the requests
+   * that are still under way: a healthy server may take four uploads of ten minutes at a time, and refuse all others meanwhile.
    */
   async #wait(failure: unknown, ms: number, repeater: Repeater): Promise<void> {
     const successes = Atomics.load(this.#counters, SUCCESSES)

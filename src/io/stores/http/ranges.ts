@@ -30,14 +30,12 @@ export interface Download {
 /** The size of the object, or why it wasn't read. An empty object has no range. */
 export type RangesOutcome = number | 'replaced' | 'no range'
 
-/**
- * Downloads one version of an object with ranged gets, several at a time. Returns its size, or why it wasn't read. After an error, it
- * starts no more ranges, waits for those under way, and throws.
- */
+/** Returns the object's size, or why it wasn't read. After an error, it starts no more ranges, waits for those under way, and throws. */
 export function getRanges(download: Download): Promise<RangesOutcome> {
   return new RangedGet(download).run()
 }
 
+/** The head of the first range starts the workers for the other ranges. When that range has ended, one more worker takes its place. */
 class RangedGet {
   readonly #download: Download
   /** The head of the first answer tells the size and the version. */
@@ -51,7 +49,7 @@ class RangedGet {
   #firstRange: Promise<unknown> | null = null
   readonly #workers: Promise<void>[] = []
   readonly #errors: unknown[] = []
-  #outcome: Exclude<RangesOutcome, number> | null = null
+  #whyUnread: Exclude<RangesOutcome, number> | null = null
 
   constructor(download: Download) {
     this.#download = download
@@ -63,12 +61,12 @@ class RangedGet {
     await this.#firstRange
     await Promise.all([...this.#workers, this.#work()])
 
-    // Each later answer has overwritten it.
+    // The first byte is that of the first range, but each later answer has overwritten its time.
     const { call } = this.#download.request
     if (call !== undefined && this.#firstByteAt > 0) call.firstByteAt = this.#firstByteAt
 
     if (this.#errors.length > 0) throw this.#errors[0]
-    return this.#outcome ?? this.#size
+    return this.#whyUnread ?? this.#size
   }
 
   async #getFirst(): Promise<void> {
@@ -77,7 +75,7 @@ class RangedGet {
     const onHead = (answer: HttpResponse): void => this.#begin(answer)
     const { status, bytes } = await this.#get({ ...request, tolerates, onHead }, 0, partBytes)
 
-    if (status === RANGE_NOT_SATISFIABLE) this.#outcome = 'no range'
+    if (status === RANGE_NOT_SATISFIABLE) this.#whyUnread = 'no range'
     else if (status !== PARTIAL_CONTENT) {
       // A server may answer 200 if the range covers all of the object.
       if (bytes > partBytes) throw ignoredRange(status)
@@ -108,7 +106,7 @@ class RangedGet {
     const pinned = this.#pinned
     if (pinned === null) return
 
-    while (this.#nextOffset < this.#size && this.#errors.length === 0 && this.#outcome === null) {
+    while (this.#nextOffset < this.#size && this.#errors.length === 0 && this.#whyUnread === null) {
       const offset = this.#nextOffset
       const length = Math.min(this.#download.partBytes, this.#size - offset)
       this.#nextOffset += length
@@ -128,9 +126,9 @@ class RangedGet {
 
     try {
       const { status } = await this.#get({ ...pinned, tolerates: saysReplaced, onHead }, offset, length)
-      if (saysReplaced(status)) this.#outcome = 'replaced'
+      if (saysReplaced(status)) this.#whyUnread = 'replaced'
     } catch (error) {
-      if (isOtherVersion) this.#outcome = 'replaced'
+      if (isOtherVersion) this.#whyUnread = 'replaced'
       else this.#errors.push(error)
     }
   }

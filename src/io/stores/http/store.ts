@@ -1,4 +1,10 @@
-/** The objects of a bucket whose keys start with one prefix. A service adds the requests in which it differs from the others. */
+/**
+ * The objects of a bucket whose keys start with one prefix. A service adds the requests in which it differs from the others.
+ *
+ * The methods are in groups, by who needs them. Lanes use `get`, `put`, `stat`, `remove` and their like: these take an `ObjectRef`, and
+ * hold no large body in memory. Locks, probes and the stages that check data use `read`, `write`, `erase` and their like: these take a
+ * name, and have the whole body in a Buffer.
+ */
 
 import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
@@ -60,8 +66,12 @@ export interface Layout {
 export interface Version {
   /** Relative to the base. */
   readonly name: string
+  /** Default: the current version. */
   readonly id?: string | undefined
 }
+
+/** What a conditional put expects: an object whose `versionHeader` has this value, or for null, no object. */
+type Precondition = string | null
 
 type Tolerates = NonNullable<HttpRequest['tolerates']>
 
@@ -74,10 +84,10 @@ interface Labelled {
 /** Errors by the path of their object, relative to the base. */
 export type Failures = Map<string, unknown>
 
-/**
- * The base class of the S3, Azure and Google stores: it gets, puts, lists and deletes the objects below one prefix of a bucket. Operations
- * return bytes (get, put), a size (stat) or a count (list). They throw IoError, some even before they return a promise.
- */
+/** Only the deletes of a workload are measured, and come with a `call`. All others are a cleanup, which only has to get done. */
+export const isCleanup = (call: Call | undefined): boolean => call === undefined
+
+/** Operations return bytes (get, put), a size (stat) or a count (list). They throw IoError, some even before they return a promise. */
 export abstract class HttpStore implements Store {
   readonly base: string
   readonly place: string
@@ -89,8 +99,8 @@ export abstract class HttpStore implements Store {
   readonly #root: string
   /** By path: the size that the last answer to a ranged get has told. It may be out of date, because puts replace objects. */
   readonly #seenSizes = new Map<string, number>()
-  readonly #creating = new Map<OpOptions | undefined, readonly Header[]>()
-  readonly #labels = new Map<string, OpOptions>()
+  readonly #headersByOptions = new Map<OpOptions | undefined, readonly Header[]>()
+  readonly #optionsByLabel = new Map<string, OpOptions>()
 
   constructor({ base, endpoint, buffers, options, profile }: StoreParts, layout: Layout) {
     this.base = asFolder(base)
@@ -103,12 +113,15 @@ export abstract class HttpStore implements Store {
     endpoint.probeFolder ??= this.#root
   }
 
+  // What each service adds.
+
   /** For the request that creates an object. */
   protected abstract headersToCreate(options: OpOptions): Header[]
+  /** Sends an object in parts. */
   protected abstract upload(name: string, upload: Upload): Promise<void>
   /** The keys on each page of a listing. */
   protected abstract pages(listing: Listing): AsyncIterable<ListedPage>
-  /** Up to `batchMax` objects, or all their versions. */
+  /** Deletes up to `batchMax` objects, or all their versions. */
   protected abstract removeBatch(versions: readonly Version[], call?: Call): Promise<Failures>
   /** What `removeHidden` has to delete, page by page. */
   protected abstract hidden(owned: Owned): AsyncIterable<readonly Version[]>
@@ -118,6 +131,8 @@ export abstract class HttpStore implements Store {
   abstract tag(ref: ObjectRef, call?: Call): Promise<void>
   /** Creates the bucket, and also succeeds if another agent was faster. `note` gets what users should know about the new bucket. */
   abstract createBucket(note: (found: AgentCause) => void): Promise<void>
+
+  // Names and options.
 
   get bucket(): string {
     return this.layout.bucket
@@ -137,12 +152,12 @@ export abstract class HttpStore implements Store {
     return { ...this.options, ...call?.options }
   }
 
-  /** Keeps the results of `headersToCreate`. */
+  /** Returns the result of `headersToCreate` for an operation: the same list each time, which is faster to sign. */
   protected creating(call?: Call): readonly Header[] {
-    let headers = this.#creating.get(call?.options)
+    let headers = this.#headersByOptions.get(call?.options)
     if (headers === undefined) {
       headers = this.headersToCreate(this.optionsOf(call))
-      this.#creating.set(call?.options, headers)
+      this.#headersByOptions.set(call?.options, headers)
     }
     return headers
   }
@@ -153,7 +168,9 @@ export abstract class HttpStore implements Store {
     this.endpoint.onRepeat(false)
   }
 
-  /** Reads the whole object. Throws IoError TRUNCATED if it has fewer bytes than `ref.size`. */
+  // The operations of lanes.
+
+  /** Reads the whole object. Throws IoError TRUNCATED if it has fewer bytes than `ref.size`, unless that is -1: unknown. */
   get(ref: ObjectRef, verify: Verify | null, call?: Call): Promise<number> {
     return this.#read(ref, 0, ref.size, undefined, verify, call)
   }
@@ -178,7 +195,7 @@ export abstract class HttpStore implements Store {
     const name = ref.dir + ref.file
     const offset = offsetIn(this.#seenSizes.get(name) ?? 0)
     const { readHeaders: headers, getQuery: query = '' } = this.layout
-    const check = verify && new ChunkCheck(this.#buffers.take(Math.min(length, CHUNK_BYTES)), offset, verify)
+    const check = verify && this.#newCheck(offset, length, verify)
 
     try {
       const answer = await this.endpoint.request({
@@ -239,13 +256,13 @@ export abstract class HttpStore implements Store {
     return await this.get(ref, verify, call)
   }
 
-  /** See `Download`. A weak ETag never meets If-Match. */
+  /** Returns `get` with the condition that the object is still that of this answer. Null without a strong ETag, which If-Match needs. */
   protected pinnedTo({ headers: { etag } }: HttpResponse, get: HttpRequest): HttpRequest | null {
     if (typeof etag !== 'string' || etag === '' || etag.startsWith('W/')) return null
     return { ...get, headers: [...(get.headers ?? []), ['if-match', etag]] }
   }
 
-  /** Like `put`, it isn't async: each further promise lowers the rate. */
+  /** Gets `length` bytes; -1: a whole object of unknown size. Like `put`, it isn't async: each further promise lowers the rate. */
   #read(
     ref: ObjectRef,
     offset: number,
@@ -257,9 +274,7 @@ export abstract class HttpStore implements Store {
     const { readHeaders: headers, getQuery: query = '' } = this.layout
     const { size } = ref
     const path = this.pathOf(ref.dir + ref.file)
-    const check =
-      verify &&
-      new ChunkCheck(this.#buffers.take(length < 0 ? CHUNK_BYTES : Math.min(length, CHUNK_BYTES)), offset, verify)
+    const check = verify && this.#newCheck(offset, length, verify)
     const onData = check?.add.bind(check)
     const read = this.endpoint.perform(
       { kind: 'get', method: 'GET', path, query, range, headers, onData, call },
@@ -273,13 +288,18 @@ export abstract class HttpStore implements Store {
     return check === null ? read : read.finally(() => this.#buffers.giveBack(check.buffer))
   }
 
+  /** Give its buffer back afterwards. */
+  #newCheck(offset: number, length: number, verify: Verify): ChunkCheck {
+    return new ChunkCheck(this.#buffers.take(length < 0 ? CHUNK_BYTES : Math.min(length, CHUNK_BYTES)), offset, verify)
+  }
+
   /** Creates or replaces the object. If it fails, no incomplete object is left. */
   put(ref: ObjectRef, size: number, content: Content, partBytes: number | null, call?: Call): Promise<number> {
     const name = ref.dir + ref.file
     const { prepared } = content
     const part = this.partSize(size, partBytes ?? this.options.partBytes ?? null, call)
     if (part !== null || size > SENT_BYTES) return this.#putLarge(name, size, content, part, call)
-    // Other lanes use the content's common memory next.
+    // The body needs a buffer of its own, because other lanes use the content's common memory next.
     const buffer = prepared ?? this.#buffers.take(size)
     const body = prepared?.subarray(0, size) ?? content.slice(0, size, buffer)
     const request = this.putRequest(name, body, checksumOf(this.layout.checksum, content, body), call)
@@ -361,11 +381,33 @@ export abstract class HttpStore implements Store {
     return 0
   }
 
+  // Small objects, such as locks and probes.
+
+  /** Reads a small object. Null if it doesn't exist. */
+  async read(name: string, call?: Call): Promise<Buffer | null> {
+    const { answer, data } = await this.readWithAnswer(name, call)
+    return answer.status === 404 ? null : data
+  }
+
+  async readWithAnswer(name: string, call?: Call): Promise<{ readonly answer: HttpResponse; readonly data: Buffer }> {
+    const { readHeaders: headers, getQuery: query = '' } = this.layout
+    const get = { kind: 'get', method: 'GET', path: this.pathOf(name), query, headers, call } as const
+    const pieces: Buffer[] = []
+    const onData = (data: Buffer): number => pieces.push(Buffer.from(data))
+    const answer = await this.endpoint.request({ ...get, onData, tolerates: isMissingObject })
+    return { answer, data: Buffer.concat(pieces) }
+  }
+
+  #smallPutRequest(name: string, body: Buffer, call?: Call): HttpRequest {
+    return this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body), call)
+  }
+
   /** Creates or replaces a small object. Returns the ID of its version, if the answer says that the bucket keeps versions. */
   async write(name: string, body: Buffer): Promise<string | undefined> {
-    const request = this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body))
-    return versionIn(await this.endpoint.request(request))
+    return versionIn(await this.endpoint.request(this.#smallPutRequest(name, body)))
   }
+
+  // Writes for the stages that check what the storage returns: in parts, with a condition, or with a label.
 
   get usesParts(): boolean {
     return this.options.partBytes !== undefined
@@ -385,33 +427,29 @@ export abstract class HttpStore implements Store {
     return { ...this.#uploadOf(body.length, partBytes, { slice, crcOfPages }, call), needsAnswer: true }
   }
 
+  /** Puts a small object if the precondition holds; without one, always. The caller judges the answers that it `tolerates`. */
+  writeIf(name: string, body: Buffer, expected: Precondition | undefined, tolerates: Tolerates): Promise<HttpResponse> {
+    const request = { ...this.#smallPutRequest(name, body), tolerates }
+    return this.endpoint.request(expected === undefined ? request : this.withCondition(request, expected))
+  }
+
   /** Like `writeIf`, as an upload of one part. `send` gets the last request, which has the condition. Not for Google. */
-  uploadIf(name: string, body: Buffer, version: string | null, send: NonNullable<Upload['complete']>): Promise<void> {
-    const complete: typeof send = (request) => send(this.withCondition(request, version))
+  uploadIf(name: string, body: Buffer, expected: Precondition, send: NonNullable<Upload['complete']>): Promise<void> {
+    const complete: typeof send = (request) => send(this.withCondition(request, expected))
     return this.upload(name, { ...this.#uploadOfBuffer(body, body.length), complete })
   }
 
-  /** Puts a small object if it has this version, or if there is none for null. Undefined sets no condition. */
-  writeIf(name: string, body: Buffer, version: string | null | undefined, tolerates: Tolerates): Promise<HttpResponse> {
-    const request = { ...this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body)), tolerates }
-    return this.endpoint.request(version === undefined ? request : this.withCondition(request, version))
-  }
-
-  /**
-   * Puts an object with `label` as its metadata, in parts if `partBytes` isn't null. Returns the answer to the last request, or null after
-   * an upload to Google.
-   */
+  /** Puts an object with `label` as its metadata, in parts if there are `partBytes`. Returns the last answer; null for Google's parts. */
   async writeLabelled(
     name: string,
     body: Buffer,
     { label, partBytes, tolerates }: Labelled,
   ): Promise<HttpResponse | null> {
     // Headers are kept for each object of options.
-    const options = this.#labels.getOrInsert(label, { headers: { [this.labelHeader]: label } })
+    const options = this.#optionsByLabel.getOrInsert(label, { headers: { [this.labelHeader]: label } })
     const call = { options, sentAt: 0, firstByteAt: 0 }
     if (partBytes === null) {
-      const request = this.putRequest(name, body, checksumOfBuffer(this.layout.checksum, body), call)
-      return await this.endpoint.request({ ...request, tolerates })
+      return await this.endpoint.request({ ...this.#smallPutRequest(name, body, call), tolerates })
     }
 
     let answer: HttpResponse | null = null
@@ -426,44 +464,15 @@ export abstract class HttpStore implements Store {
   /** The header in the answer to a get that has the label of `writeLabelled`. */
   readonly labelHeader: string = 'x-amz-meta-paceline'
 
-  protected withCondition(request: HttpRequest, version: string | null): HttpRequest {
-    const condition: Header = version === null ? ['if-none-match', '*'] : ['if-match', version]
+  protected withCondition(request: HttpRequest, expected: Precondition): HttpRequest {
+    const condition: Header = expected === null ? ['if-none-match', '*'] : ['if-match', expected]
     return { ...request, headers: [...(request.headers ?? []), condition] }
   }
 
-  /** The header in the answer to a get whose value `writeIf` takes as the version. */
+  /** The header in the answer to a get whose value is a `Precondition`. */
   readonly versionHeader: string = 'etag'
 
-  /** One delete, whose answer the caller judges. */
-  deleteOne(name: string, alsoTolerates?: Tolerates): Promise<HttpResponse> {
-    const tolerates: Tolerates = (status, code) =>
-      isMissingObject(status, code) || alsoTolerates?.(status, code) === true
-    return this.endpoint.request({ ...this.deleteRequest({ name }), tolerates })
-  }
-
-  /** Reads a small object. Null if it doesn't exist. */
-  async read(name: string, call?: Call): Promise<Buffer | null> {
-    const { answer, data } = await this.readWithAnswer(name, call)
-    return answer.status === 404 ? null : data
-  }
-
-  async readWithAnswer(name: string, call?: Call): Promise<{ readonly answer: HttpResponse; readonly data: Buffer }> {
-    const { readHeaders: headers, getQuery: query = '' } = this.layout
-    const pieces: Buffer[] = []
-    const onData = (data: Buffer): number => pieces.push(Buffer.from(data))
-    const path = this.pathOf(name)
-    const answer = await this.endpoint.request({
-      kind: 'get',
-      method: 'GET',
-      path,
-      query,
-      headers,
-      onData,
-      call,
-      tolerates: isMissingObject,
-    })
-    return { answer, data: Buffer.concat(pieces) }
-  }
+  // Deleting one small object without a trace. `erase` does it all; the others are its steps.
 
   /**
    * Deletes an object with its versions. `id`: what `write` has returned; that version needs no right to list versions. Throws if the
@@ -471,6 +480,13 @@ export abstract class HttpStore implements Store {
    */
   async erase(name: string, id?: string): Promise<IoError | null> {
     return await this.eraseVersions(name, id, await this.deleteOne(name))
+  }
+
+  /** Sends one delete, and returns its answer. A bucket with versions keeps the object's old ones. */
+  deleteOne(name: string, alsoTolerates?: Tolerates): Promise<HttpResponse> {
+    const tolerates: Tolerates = (status, code) =>
+      isMissingObject(status, code) || alsoTolerates?.(status, code) === true
+    return this.endpoint.request({ ...this.deleteRequest({ name }), tolerates })
   }
 
   /** The second half of `erase`. `answer`: to the delete of the object. */
@@ -488,16 +504,13 @@ export abstract class HttpStore implements Store {
     }
   }
 
-  /**
-   * Deletes one version of an object; does nothing without an ID. Storage without versions may give IDs all the same, and answer 501 when
-   * they are used.
-   */
+  /** Deletes one version; does nothing without an ID. Storage without versions may give IDs all the same, and refuse them with 501. */
   async removeVersion(name: string, id: string | undefined): Promise<void> {
     const tolerates: Tolerates = (status, code) => status === 501 || isMissingObject(status, code)
     if (id !== undefined) await this.endpoint.request({ ...this.deleteRequest({ name, id }), tolerates })
   }
 
-  /** Judges the answer to a delete. */
+  /** Tells from the answer to a delete whether it is worth looking for old versions. */
   protected mayKeepVersions(_answer: HttpResponse): boolean | Promise<boolean> {
     return true
   }
@@ -515,6 +528,8 @@ export abstract class HttpStore implements Store {
     return old.length
   }
 
+  // Deleting many objects, mostly in a cleanup. For `removeHidden` and `removeBase`, see `Store`.
+
   async removeHidden(owned: Owned): Promise<void> {
     const errors: unknown[] = []
     for await (const versions of this.hidden(owned)) {
@@ -526,10 +541,7 @@ export abstract class HttpStore implements Store {
 
   async removeBase(_levels: number): Promise<void> {}
 
-  /**
-   * Deletes objects in batches, and returns what couldn't be deleted. Without a `call`, it is a cleanup, which also deletes their versions
-   * on S3.
-   */
+  /** Deletes objects in batches, and returns what couldn't be deleted. A cleanup (see `isCleanup`) also deletes their versions on S3. */
   removeMany(paths: readonly string[], call?: Call): Promise<Failures> {
     return this.#removeAll(
       paths.map((name) => ({ name })),
@@ -542,12 +554,12 @@ export abstract class HttpStore implements Store {
     const { batchMax } = this.layout
     for (let at = 0; at < versions.length; at += batchMax) {
       const some = versions.slice(at, at + batchMax)
-      const batch =
-        call === undefined && some.every(({ id }) => id === undefined) ? await this.withVersions(some) : some
+      const needsVersions = isCleanup(call) && some.every(({ id }) => id === undefined)
+      const batch = needsVersions ? await this.withVersions(some) : some
       const failed = await removePersistently(this.endpoint, batch, (left) => this.removeBatch(left, call)).catch(
         (error) => {
           // A workload measures batches, so it gets no single deletes in their place.
-          if (call !== undefined || !refusesBatch(error)) throw error
+          if (!isCleanup(call) || !refusesBatch(error)) throw error
           return this.removeEach(batch)
         },
       )
@@ -561,6 +573,7 @@ export abstract class HttpStore implements Store {
     return objects
   }
 
+  /** Sends one request for each, where a batch isn't possible. */
   protected async removeEach(versions: readonly Version[]): Promise<Failures> {
     const failures: Failures = new Map()
     for (const [at, version] of versions.entries()) {
@@ -569,6 +582,8 @@ export abstract class HttpStore implements Store {
     }
     return failures
   }
+
+  // Listings.
 
   #list(dir: string, changes: Partial<Listing>): AsyncIterable<ListedPage> {
     const usual = {

@@ -13,9 +13,9 @@ const parser = new XMLParser({
   parseTagValue: false,
 })
 
-const text = z.string().catch('')
+const textOrEmpty = z.string().catch('')
 const errorBody = z.object({
-  Error: z.object({ Code: z.string().max(100), Message: text, Region: text, Endpoint: text }),
+  Error: z.object({ Code: z.string().max(100), Message: textOrEmpty, Region: textOrEmpty, Endpoint: textOrEmpty }),
 })
 
 export interface Fault {
@@ -26,7 +26,7 @@ export interface Fault {
   readonly host: string
 }
 
-const googleError = z.object({ error: z.object({ message: text }) })
+const googleError = z.object({ error: z.object({ message: textOrEmpty }) })
 
 /**
  * Reads the code, the message, and the region and host to use from an error response. Texts are empty if the answer names no error. Azure
@@ -79,13 +79,11 @@ export function parse(text: string): unknown {
 /** White space, declarations and comments. */
 const PROLOG = /^(?:\s+|<\?.*?\?>|<!--.*?-->)*/s
 
-/**
- * Whether the text begins like XML, but lacks the end of its root element. If an answer ends with its connection, nothing else shows
- * that it is incomplete.
- */
+/** Whether XML lacks the end of its root. If an answer ends with its connection, nothing else shows that it is incomplete. */
 export function breaksOff(text: string): boolean {
   if (!/^\s*</.test(text)) return false
   const rest = text.slice(PROLOG.exec(text)?.[0].length)
+  // The root's first tag and its name: `<List xmlns="…">` and `List`.
   const [tag, name] = /^<([^\s/>!]+)(?:[\s/][^>]*)?>/.exec(rest) ?? []
   if (tag === undefined) return !/^<!doctype/i.test(rest)
   if (tag.endsWith('/>')) return false
@@ -93,10 +91,7 @@ export function breaksOff(text: string): boolean {
   return end < 0 || !/^\s*>/.test(rest.slice(end + `</${name}`.length))
 }
 
-/**
- * The keys on a page of a listing. Uses patterns instead of the parser, which takes a hundred times as long for a page of a
- * thousand keys: listings would measure the parser.
- */
+/** The keys on a page of a listing. The parser takes a hundred times as long as a pattern: listings would measure it. */
 export function parseListPage(text: string): string[] {
   const decode = text.includes('<EncodingType>url</EncodingType>') ? decodeUrl : decodeEntities
   return valuesOf(text, /<Key>([^<]*)<\/Key>/g, decode)
@@ -128,24 +123,21 @@ export async function* pagesOf<Page>(
   ask: (markers: readonly string[]) => Promise<Page>,
   markersIn: (page: Page) => readonly string[] | null,
 ): AsyncGenerator<Page> {
-  let known = ''
+  let remembered = ''
   for (let markers: readonly string[] | null = [], count = 1; ; count++) {
     const page: Page = await ask(markers)
     yield page
     markers = markersIn(page)
     if (markers === null) return
-    if (markers.join(' ') === known) {
+    if (markers.join(' ') === remembered) {
       throw new IoError('STORE_REFUSED', 'the listing would never end: the server leads to the same page again')
     }
     // Remembering pages 1, 2, 4, 8 and so on is enough to notice a circle of any length.
-    if (Number.isInteger(Math.log2(count))) known = markers.join(' ')
+    if (Number.isInteger(Math.log2(count))) remembered = markers.join(' ')
   }
 }
 
-/**
- * Returns a function for `pagesOf` that reads the markers for the next page from the XML elements with these names: '' for missing ones,
- * and null after the last page.
- */
+/** Returns a `markersIn` for `pagesOf` that reads the XML elements with these names. A missing one gives ''. */
 export function markersCalled(...names: string[]): (page: { readonly text: string }) => string[] | null {
   return ({ text }) => {
     // Some servers also say where a page after the last one would start.

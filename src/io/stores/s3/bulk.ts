@@ -52,10 +52,7 @@ export function fitsInXml(key: string): boolean {
   return !UNWRITABLE.test(key) && key.isWellFormed()
 }
 
-/**
- * Sends the S3 requests that a cleanup needs for many objects of one bucket: bulk deletes, listings of versions, and listing and aborting
- * unfinished uploads.
- */
+/** Sends these requests to one bucket. */
 export class Bulk {
   readonly #endpoint: Endpoint
   readonly #bucketPath: string
@@ -103,18 +100,16 @@ export class Bulk {
     return failures
   }
 
-  /**
-   * All versions and delete markers of these keys, which should be close to each other in the listing. They start with `prefix`:
-   * credentials may be limited to it.
-   */
+  /** All versions and delete markers of keys that are close to each other. They start with `prefix`: credentials may be limited to it. */
   async versionsOf(prefix: string, keys: readonly string[]): Promise<ListedVersion[]> {
     const wanted = new Set(keys)
     const sorted = keys.map((key) => Buffer.from(key)).sort(Buffer.compare)
     if (sorted.length === 0) return []
 
-    // The first key that the pages haven't passed yet. Keys after a marker are listed, so its marker is a little before it.
+    /** The position in `sorted` of the first key that the pages haven't passed yet. */
     let next = 0
-    const before = (): string => {
+    // A page begins after its marker, so the marker for a key is that key without its last character.
+    const markerOfNext = (): string => {
       const marker = String(sorted[next]).slice(0, -1)
       return marker.startsWith(prefix) ? marker : ''
     }
@@ -130,15 +125,16 @@ export class Bulk {
       while (sorted[next]?.compare(reached) === -1) next++
       if (next === sorted.length) return null
       // Millions of other keys may come first, if the batch goes on in another folder.
-      return Buffer.from(before()).compare(reached) > 0 ? [before()] : markers
+      return Buffer.from(markerOfNext()).compare(reached) > 0 ? [markerOfNext()] : markers
     }
 
-    // A page is only as long as the keys need if each has one version. If that passes none of them, the next one is full.
-    let asked = -1
+    // Ask for one entry for each key that is left. If a page has passed no key, there are many versions: ask for a full page.
+    let nextAtLastPage = -1
     const ask = (markers: readonly string[]): Promise<HttpResponse> => {
-      const entries = next === asked ? S3_PAGE_ENTRIES : Math.min(S3_PAGE_ENTRIES, sorted.length - next + SPARE_ENTRIES)
-      asked = next
-      return this.versionPage(prefix, markers.length === 0 ? [before()] : markers, {}, entries)
+      const hasPassedNoKey = next === nextAtLastPage
+      const entries = hasPassedNoKey ? S3_PAGE_ENTRIES : Math.min(S3_PAGE_ENTRIES, sorted.length - next + SPARE_ENTRIES)
+      nextAtLastPage = next
+      return this.versionPage(prefix, markers.length === 0 ? [markerOfNext()] : markers, {}, entries)
     }
 
     const versions: ListedVersion[] = []
@@ -158,6 +154,7 @@ export class Bulk {
     }
   }
 
+  /** Gets one page of a listing of versions, which begins after the markers for a key and a version. */
   versionPage(
     prefix: string | null,
     [key = '', id = '']: readonly string[],

@@ -60,10 +60,7 @@ const serviceError = z.object({ name: z.string(), $metadata: z.object({ httpStat
 /** The library takes the first answers of a metadata service for a token and a role, and Node refuses to send these on. */
 const UNUSABLE_ANSWER_CODES = ['ERR_INVALID_CHAR', 'ERR_UNESCAPED_CHARACTERS']
 
-/**
- * Finds S3 credentials in the variables, else in the AWS profile, else by a web identity token file. `name`: only this profile counts.
- * Throws IoError NO_CREDENTIALS.
- */
+/** Tries the variables, the AWS profile and a web identity token file; with a `name`, only that profile. Throws IoError NO_CREDENTIALS. */
 export async function findCredentials(
   environment: Environment,
   name: string | null = null,
@@ -87,10 +84,7 @@ export async function findCredentials(
   )
 }
 
-/**
- * Fetches the credentials for `--vm-identity`: those of the role of the pod, the container or the instance, in the order of AWS's clients.
- * Throws IoError NO_CREDENTIALS.
- */
+/** For `--vm-identity`: asks for the role of the pod, the container or the instance, in AWS's order. Throws IoError NO_CREDENTIALS. */
 export async function findVmCredentials(environment: Environment, access: IssuerAccess): Promise<S3Credentials> {
   const env = new Variables(environment)
   const take = (identity: Promise<Identity>, advice: string): Promise<S3Credentials> =>
@@ -123,6 +117,7 @@ function fromVariables(env: Variables): S3Credentials | null {
   return { accessKeyId, secretAccessKey, sessionToken: env.get('AWS_SESSION_TOKEN'), expiresAt: null }
 }
 
+/** Takes the first that the profile has: a `credential_source` without a role, keys that assume no role, or one of ASKING_KEYS. Else null. */
 async function fromProfile(profile: Profile, env: Variables, access: IssuerAccess): Promise<S3Credentials | null> {
   const source = profile.get('credential_source')
   // AWS's clients need a role here. Without one, take the credentials of the source itself.
@@ -177,6 +172,7 @@ async function fromSource(source: string, env: Variables): Promise<Identity> {
   return { ...own, sessionToken: own.sessionToken ?? '' }
 }
 
+/** Rethrows the error of a metadata service, as a PassingError if asking again may help. */
 function rethrowFromMetadata(error: unknown): never {
   // A proxy or a captive portal may answer with a web page. The libraries then fail in a parser, and asking again doesn't help.
   if (error instanceof SyntaxError || UNUSABLE_ANSWER_CODES.includes(codeOf(error))) {
@@ -184,22 +180,22 @@ function rethrowFromMetadata(error: unknown): never {
   }
 
   // The library for containers only has the status in its message.
-  const told =
+  const status =
     error instanceof Error && 'statusCode' in error ? error.statusCode : /status: (\d+)/.exec(messageOf(error))?.[1]
-  if (told === undefined) throw new PassingError(messageOf(error), PATIENCE_MS.unreached)
+  if (status === undefined) throw new PassingError(messageOf(error), PATIENCE_MS.unreached)
 
   // If its request for a session fails, the library for instances goes on without one, and gets 401.
-  const message = `the metadata service answered with ${told}`
-  throw told === 401 ? new PassingError(message, PATIENCE_MS.unreached) : refusal(Number(told), message)
+  const message = `the metadata service answered with ${status}`
+  throw status === 401 ? new PassingError(message, PATIENCE_MS.unreached) : refusal(Number(status), message)
 }
 
-/** For STS and single sign-on. */
+/** The same for STS and single sign-on. */
 function rethrowFromService(error: unknown): never {
-  const told = serviceError.safeParse(error).data
-  if (told === undefined) throw error
+  const answer = serviceError.safeParse(error).data
+  if (answer === undefined) throw error
 
-  if (PASSING_STS_ERRORS.test(told.name)) throw new PassingError(messageOf(error), PATIENCE_MS.unreached)
-  throw refusal(told.name.startsWith('Throttling') ? 429 : told.$metadata.httpStatusCode, messageOf(error))
+  if (PASSING_STS_ERRORS.test(answer.name)) throw new PassingError(messageOf(error), PATIENCE_MS.unreached)
+  throw refusal(answer.name.startsWith('Throttling') ? 429 : answer.$metadata.httpStatusCode, messageOf(error))
 }
 
 async function fromTokenFile(env: Variables, access: IssuerAccess): Promise<S3Credentials | null> {

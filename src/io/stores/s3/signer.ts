@@ -119,9 +119,9 @@ export class Signer {
     if (extraName !== '') all.push([extraName, GAP])
     all.sort(([a], [b]) => (a < b ? -1 : 1))
     const names = all.map(([name]) => name).join(';')
-    const [before = '', after = ''] = ['', ...all.map((header) => header.join(':')), '', names, payload]
-      .join('\n')
-      .split(GAP)
+    // What follows the query in a canonical request: a line for each header, an empty one, the names, and the hash of the body.
+    const lines = ['', ...all.map((header) => header.join(':')), '', names, payload]
+    const [before = '', after = ''] = lines.join('\n').split(GAP)
     // `join` makes one flat string, which is faster to copy than the pieces of a template literal.
     const authorization = [
       `${this.#names.version}-HMAC-SHA256 Credential=${accessKeyId}/${this.#scope}`,
@@ -133,6 +133,7 @@ export class Signer {
     return template
   }
 
+  /** Renews all that depends on the time: the date and the templates each second, and the key each day. */
   #moveTo(second: number): void {
     this.#second = second
     this.#date = new Date(second * 1000).toISOString().replace(/[-:]|\.\d{3}/g, '')

@@ -13,7 +13,7 @@ import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import type { HttpResponse } from '../http/operation.ts'
 import type { Upload } from '../http/parts.ts'
-import { type Failures, HttpStore, type Layout, type StoreParts, type Version } from '../http/store.ts'
+import { type Failures, HttpStore, isCleanup, type Layout, type StoreParts, type Version } from '../http/store.ts'
 import {
   escapeText,
   markersCalled,
@@ -120,23 +120,24 @@ export class S3Store extends HttpStore {
     await this.endpoint.request({ kind: 'set', method: 'PUT', path, query: 'tagging=', body, extra: md5Of(body), call })
   }
 
+  /** Deletes in bulk. Keys that XML can't hold are deleted one by one, and in a cleanup also those that failed for a passing reason. */
   protected async removeBatch(wanted: readonly Version[], call?: Call): Promise<Failures> {
     const failures: Failures = new Map()
-    const again = new Set<string>()
+    const keysToRepeat = new Set<string>()
     const named = wanted
       .map(({ name, id = null }) => ({ key: this.keyOf(name), id }))
       .filter(({ key }) => fitsInXml(key))
     for (let at = 0; at < named.length; at += DELETES_MAX) {
       for (const [key, { error, mayPass }] of await this.#bulk.delete(named.slice(at, at + DELETES_MAX), call)) {
-        const waits = error.code === 'THROTTLED' && this.endpoint.persistence !== undefined
+        const isRepeatedByCaller = error.code === 'THROTTLED' && this.endpoint.persistence !== undefined
         // A workload measures batches, so only a cleanup tries single objects again.
-        if (mayPass && !waits && call === undefined) {
-          again.add(key)
+        if (mayPass && !isRepeatedByCaller && isCleanup(call)) {
+          keysToRepeat.add(key)
           this.endpoint.onRepeat(error.code === 'THROTTLED')
         } else failures.set(key.slice(this.layout.prefix.length), error)
       }
     }
-    const single = wanted.filter(({ name }) => again.has(this.keyOf(name)) || !fitsInXml(this.keyOf(name)))
+    const single = wanted.filter(({ name }) => keysToRepeat.has(this.keyOf(name)) || !fitsInXml(this.keyOf(name)))
     return new Map([...failures, ...(await this.removeEach(single))])
   }
 
