@@ -3,6 +3,9 @@
 /** For `node --once`, `run` and `submit`, by the status of the plan. */
 export const EXIT_OF_STATUS = { completed: 0, aborted: 1, quorum_lost: 3, excluded: 5 } as const
 
+/** No peer was found that could take the plan, or another plan is running. */
+export const EXIT_UNAVAILABLE = 4
+
 /** The agents of a plan can't be reached any more. It may still be running. */
 export const EXIT_OUT_OF_REACH = 6
 

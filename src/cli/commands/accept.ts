@@ -47,10 +47,7 @@ interface Prepared {
   readonly plan: Plan
 }
 
-/**
- * Runs `paceline accept`: runs the plans of `--for` on the target, one after another, writes record.html, and returns the exit code.
- * Without a target, it lists the requirements that ship with Paceline.
- */
+/** Runs the plans of `--for` in turn, writes record.html, and returns the exit code. Without a target, it lists the shipped plans. */
 export async function acceptTarget(given: Options<'accept'>): Promise<number> {
   const { target } = given
   if (target === null) return await listShipped(given.json)
@@ -121,8 +118,9 @@ async function fileOf(name: string): Promise<string> {
 }
 
 /**
- * Promises need both mounts at once, and find out if those aren't one storage. Other plans run on each mount by itself, so that a fast
- * one can't make up for a slow one.
+ * Checks a plan, and returns its runs. A plan with promises (what other agents see) needs both mounts at once, and finds out if those
+ * aren't one storage. Other plans run on each mount by itself, so that a fast one can't make up for a slow one. `runIdAt` gives each run
+ * its ID.
  */
 async function prepare(
   file: string,
@@ -158,13 +156,17 @@ async function prepare(
   return hasPromises ? [together] : parents.map((parent, at) => runIn([parent], runIdAt(at)))
 }
 
-/** A plan that doesn't pass lets the others run. Ctrl-C, or a launcher that can't start, ends all. */
+/**
+ * Runs the plans in turn, and returns an entry of the record for each. A plan that doesn't pass lets the others run. After Ctrl-C or an
+ * error, such as a launcher that can't start, the remaining plans are recorded as not run. Only a bug, or a wrong flag at the first plan,
+ * is thrown.
+ */
 async function runAll(plans: readonly Prepared[], command: Options<'run'>): Promise<RecordedRun[]> {
   const { orderly } = takeStop()
   let whyNotRun: Pick<RecordedRun, 'reason' | 'exit'> | undefined
   const runs: RecordedRun[] = []
   for (const [at, one] of plans.entries()) {
-    const without = {
+    const entry = {
       name: one.name,
       target: listed(one.parents),
       outline: one.plan.outline,
@@ -175,7 +177,7 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
       whyNotRun ??= { reason: 'the command was interrupted before this plan', exit: EXIT_INTERRUPTED }
     try {
       if (whyNotRun === undefined && !command.json) say(printable(`Plan ${at + 1} of ${plans.length}: ${one.name}`))
-      runs.push({ ...without, ...(whyNotRun ?? (await runOne(one, command))) })
+      runs.push({ ...entry, ...(whyNotRun ?? (await runOne(one, command))) })
     } catch (error) {
       const { expected, code, message, exitCode: exit } = describeFailure(error)
       if (!expected || (at === 0 && code === 'USAGE')) throw error
@@ -183,15 +185,16 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
       // The message of a plan's problem quotes its line, which may have private texts.
       const problems = error instanceof PlanError ? error.problems.map((one) => one.message) : []
       whyNotRun = { reason: problems.join('; ') || message, exit }
-      runs.push({ ...without, ...whyNotRun })
+      runs.push({ ...entry, ...whyNotRun })
     }
   }
   return runs
 }
 
 async function runOne({ name, file, runId, parents, plan }: Prepared, command: Options<'run'>) {
+  // The record replaces the last screen of each run. So this keeps the outcome, and only prints what the user has to do.
   const ends: Outcome[] = []
-  const keep: typeof tellEnd = (end, id, started, advice = []) => {
+  const keepOutcome: typeof tellEnd = (end, id, started, advice = []) => {
     ends.push(end)
     const { steps = [], data = [] } = end.aftermath ?? {}
     for (const line of [...advice, ...steps, ...data, ...describeLeftovers(end, id, started)]) say(line)
@@ -200,7 +203,7 @@ async function runOne({ name, file, runId, parents, plan }: Prepared, command: O
   const folders = parents.map((parent) => ownFolderIn(parent, runId))
   const announcement = `It works in a new folder, which is deleted at the end: ${folders.join(' and ')}`
   const own = withLocalAgents({ ...command, plan: `${name}.yaml`, runId }, severalAgents(plan))
-  const exit = await launchInOwnFolder(own, { text: plan.yaml, file, announcement }, parents, { show: keep })
+  const exit = await launchInOwnFolder(own, { text: plan.yaml, file, announcement }, parents, { show: keepOutcome })
   const end = ends.at(-1)
   const reason = end === undefined ? 'no results arrived' : whyOf(end)
   return { summary: end?.summary ?? null, folder: end?.results?.dir ?? null, reason, exit }

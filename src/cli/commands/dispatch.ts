@@ -18,25 +18,24 @@ const WITH_PLAN = ['run', 'submit', 'validate']
 /** Commands that usually need a local agent at once. */
 const WITH_AGENT = ['run', 'load']
 /** Commands that answer even an early signal themselves. */
-const WITHOUT_LAST_SCREEN = ['node', 'meet', 'capture']
+const WITH_OWN_SIGNALS = ['node', 'meet', 'capture']
 const EXIT_USAGE = 2
 
-/**
- * Parses the arguments after "paceline", runs the command that they name, and returns its exit code. Never rejects: it prints errors
- * itself.
- */
+/** Runs the command that the arguments after "paceline" name, and returns its exit code. Never rejects: it prints errors itself. */
 export async function runCommand(argv: readonly string[]): Promise<number> {
   // What follows -- is for another program.
   const json = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : undefined).includes('--json')
-  if (WITH_AGENT.includes(argv[0] ?? '')) AgentProcess.startAhead()
+  const [name = ''] = argv
+  // The agent's process starts while this one still loads. `dismiss` ends it if no run takes it.
+  if (WITH_AGENT.includes(name)) AgentProcess.startAhead()
 
   try {
     const start = () => parseAndRun(argv)
-    const exit = await (WITHOUT_LAST_SCREEN.includes(argv[0] ?? '') ? start() : unlessStopped(start))
+    const exit = await (WITH_OWN_SIGNALS.includes(name) ? start() : unlessStopped(start))
     repeatVerdict()
     return exit
   } catch (error) {
-    if (error instanceof Stopped && argv[0] === 'validate') return EXIT_INTERRUPTED
+    if (error instanceof Stopped && name === 'validate') return EXIT_INTERRUPTED
     if (error instanceof Stopped) return (await import('../session/ending.ts')).tellEarlyStop(error.by, json)
 
     // With --json there is always a document.
@@ -44,7 +43,7 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     const exit = printFailure(error)
     // A wrong command line, plan or run ID tests nothing, so it has no verdict.
     const isWrongInput = exit === EXIT_USAGE || describeFailure(error).code === 'RUN_UNKNOWN'
-    if (!isWrongInput && WITH_VERDICT.includes(argv[0] ?? ''))
+    if (!isWrongInput && WITH_VERDICT.includes(name))
       sayVerdict({ verdict: exit === EXIT_INTERRUPTED ? 'unfinished' : 'failed', detail: '', exit, json })
     return exit
   } finally {
@@ -53,9 +52,12 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
 }
 
 async function parseAndRun(argv: readonly string[]): Promise<number> {
+  // Paceline starts these two itself: a local agent, and the helper on a host.
   if (argv[0] === 'node' && argv.at(-1) === AWAIT_START)
     return await (await import('./local-agent.ts')).runLocalAgent(argv.slice(0, -1))
   if (argv[0] === 'on-host') return await (await import('../launch/remote/helper/serve.ts')).runHelper()
+
+  // The parser doesn't know fio's options. `load` refuses them, and offers its own flags. Commands with a job file of fio take them.
   if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
   const words = WITH_PLAN.includes(argv[0] ?? '') ? await (await import('./fio-options.ts')).withFioOptions(argv) : argv
 
@@ -78,16 +80,13 @@ async function parseOrAdvise(words: readonly string[]): Promise<CommandLine> {
 /** Prints an error for the user, and returns its exit code. An unexpected error is printed as a bug, with its stack. */
 export function printFailure(error: unknown): number {
   const { expected, code, message, exitCode } = describeFailure(error)
-  // The code is for docs/reference/troubleshooting.md. Further lines may be an excerpt of the plan, or a command to copy.
+  // The code, for docs/reference/troubleshooting.md, ends the first line. Further lines may be an excerpt of the plan, or a command to copy.
   if (expected) say(`paceline: ${message.replace(/$/m, ` [${code}]`)}`)
   else say(`paceline: this is a bug in Paceline, please report it: ${stackOf(error)}`)
   return exitCode
 }
 
-/**
- * Runs a parsed command, and returns its exit code. It imports each command only when needed: loading libp2p alone takes longer than most
- * commands do.
- */
+/** Runs a parsed command. It imports each one only when needed, because loading libp2p alone takes longer than most commands do. */
 async function dispatch(command: CommandLine, argv: readonly string[]): Promise<number> {
   switch (command.name) {
     case 'help': {

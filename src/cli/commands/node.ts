@@ -36,6 +36,7 @@ import { leaveWhenDue, type RunningNode } from './node-end.ts'
  */
 export async function runNode(command: Options<'node'>, local?: LocalStart): Promise<number> {
   const stop = takeStop()
+  // A second signal (`atOnce`) ends the wait, which then returns 'late'.
   const exit = await untilAborted(stop.atOnce, startAndTakePart(command, stop, local))
   if (exit !== 'late') return exit
   return stoppedBy(stop) === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED
@@ -59,6 +60,7 @@ async function startAndTakePart(command: Options<'node'>, stop: Stop, local?: Lo
     log: observers.log,
   })
   observers.add(tracing)
+
   // Fail now rather than after an hour of work.
   await checkOut(command.out)
   await checkAllowedMounts(command.allow)
@@ -122,11 +124,14 @@ async function startWeb({ http, httpTokenFile }: Options<'node'>): Promise<Web |
 /** Starts the agent, and serves clients and pages. */
 function takePart({ command, mesh, observers, containment, web, local }: Parts): RunningNode {
   const { log } = observers
+
+  // The feed keeps what clients may follow of a plan. Its callbacks, and those of `served`, only run once `agent` below exists.
   const feed = new PlanFeed(mesh.name, () => mesh.status().leaderless, {
     stageEnded: () => agent.stageEnded(),
     stillWorking: (end) => agent.stillWorking(end),
   })
   const version = ownVersion()
+  // Each observer hears the events of the agent and the mesh for which it has a function.
   observers.add(
     { meshEvent: (event) => feed.onMeshEvent(event), progress: (own) => feed.onProgress(mesh.peerId, own) },
     { post: (plan, post) => feed.onPost(plan, post), editions: (plan, editions) => feed.onEditions(plan, editions) },
@@ -170,13 +175,19 @@ function takePart({ command, mesh, observers, containment, web, local }: Parts):
     endpoint: command.endpoint,
     out: command.out,
     parentOut: local?.parentOut,
-    // A parent that holds our standard input follows the plan itself.
-    atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
+    atEnd: resultsAtEnd(command),
     faults: faultFlagsIn(command),
     observers,
   })
   serveClients(served)
   return { command, mesh, observers, agent, feed, pages, isLocal: local !== undefined }
+}
+
+/** Returns how much the agent makes of its results when a plan has ended. */
+function resultsAtEnd({ results, once, stopOnEof }: Options<'node'>): AgentOptions['atEnd'] {
+  if (results !== 'reports') return 'all'
+  // The exit code of --once needs the verdict, unless a parent holds our standard input, and follows the plan itself.
+  return once && !stopOnEof ? 'verdict' : 'nothing'
 }
 
 async function startMesh(command: Options<'node'>, name: string): Promise<Mesh> {

@@ -1,4 +1,4 @@
-/** Looks at the target of a command that works in a new subfolder, such as `profile`. `verb`: that command's name. */
+/** Checks the target of a command that makes its own plan, such as `profile`, and gives it the options of a run. `verb`: its name. */
 
 import { randomBytes } from 'node:crypto'
 import { realpath } from 'node:fs/promises'
@@ -22,7 +22,7 @@ import { holdStop } from '../session/stop.ts'
 export interface Endpoints {
   /** The run that works in them. */
   readonly command: Options<'run'> & { readonly runId: string }
-  /** All full paths, or all URIs of object storage. */
+  /** The folders in which the run makes its subfolder: all full paths, or all URIs of object storage. */
   readonly parents: readonly string[]
   /** For each parent, if they are folders of this machine. */
   readonly disks: readonly Disk[]
@@ -57,7 +57,7 @@ export function withLocalAgents<Command extends Options<'run'>>(command: Command
 
 type Given = Partial<Options<'run'>> & Parameters<typeof hasLauncher>[0]
 
-/** `folders`: those that the run works in or below. */
+/** Returns the defaults of `paceline run` with the flags that the user has `given`. `folders`: those that the run works in or below. */
 function ownRun(verb: string, given: Given, folders: readonly string[]): Endpoints['command'] {
   const { allow = [] } = given
   return {
@@ -65,7 +65,7 @@ function ownRun(verb: string, given: Given, folders: readonly string[]): Endpoin
     ...given,
     plan: `${verb}.yaml`,
     runId: newRunId(verb, isSlurmTask(given)),
-    // On other hosts this also checks that the folders exist, which finds a forgotten mount.
+    // Agents on other hosts get the folders as --allow by default. They then check that these exist, which finds a forgotten mount.
     allow: runsHere(given) || allow.length > 0 ? allow : folders,
     mount: given.mount ?? (given.kubernetes ? (folders[0] ?? null) : null),
   }
@@ -98,17 +98,14 @@ export async function chooseTarget(verb: string, target: string, given: Given, m
   return { kind: 'device', place: device, isHere, command: ownRun(verb, flags, []) }
 }
 
-/** The device that a full path stands for; null if it is a folder. */
+/** Returns the device that a full path or a link stands for; null for a folder. On other hosts, a path in `allow` counts as a device. */
 async function deviceNamed(place: string, isHere: boolean, allow: readonly string[]): Promise<string | null> {
   const resolved = () => realpath(place).catch(() => place)
   if (isHere) return devicePath(`file://${place}`) ?? devicePath(`file://${await whileAnswering(place, resolved())}`)
   return allow.some((one) => (localPath(one) ?? one) === place) ? place : devicePath(`file://${place}`)
 }
 
-/**
- * Returns a device's path as a plan's target: unchanged if a plan takes that path for a device, as below /dev, otherwise with `direct://`
- * in front. Without that prefix, it would mean a folder.
- */
+/** Returns a device's path as a plan's target. It gets `direct://` in front if a plan would take it for a folder, as outside /dev. */
 export function deviceUri(place: string): string {
   return devicePath(`file://${place}`) === null ? `direct://${place}` : place
 }
@@ -129,10 +126,7 @@ export function checkLocalDevice(place: string, allow: readonly string[]): Retur
   }
 }
 
-/**
- * Returns lines that offer the command that fills the devices, for a run that has read them without writing them. `bytes`: the part that it
- * has read; null: all.
- */
+/** Offers the command that fills the devices, after a run that has only read them. `bytes`: the part that it has read; null: all. */
 export function adviceOnFill(
   targets: readonly [Target, ...Target[]],
   bytes: number | null,
@@ -152,10 +146,7 @@ export function adviceOnFill(
   ]
 }
 
-/**
- * Returns the full path that a target names, or null for object storage. Throws BAD_TARGET for a wrong URI, and for a relative path if the
- * agents run on other hosts (`isHere` is false).
- */
+/** Returns a target's full path, or null for object storage. Throws BAD_TARGET for a wrong URI, or a relative path on other hosts. */
 export function folderOf(verb: string, target: string, isHere: boolean): string | null {
   if (isRemote(target)) {
     const fault = uriFault(`${target.replace(/\/+$/, '')}/`)
@@ -199,10 +190,7 @@ export function badTarget(verb: string, target: string, why: string): PacelineEr
   return inputError('BAD_TARGET', `Cannot ${verb} ${target}: ${why}`)
 }
 
-/**
- * Returns a new run ID that begins with the command's `name`. All tasks of srun (`isTask`) get the same ID, because they must make the same
- * plan.
- */
+/** Returns a new run ID that begins with `name`. All tasks of srun (`isTask`) get the same ID, because they must make the same plan. */
 function newRunId(name: string, isTask: boolean): string {
   const { SLURM_JOB_ID, SLURM_STEP_ID } = process.env
   return `${name}-${isTask ? `${SLURM_JOB_ID}-${SLURM_STEP_ID}` : randomBytes(4).toString('hex')}`

@@ -39,11 +39,11 @@ export interface ReadRun extends MeasuredRun, Pick<ListedRun, 'answers'> {
   readonly time: number
 }
 
-/** It lacks the keys of its plan, which depend on the plans of the other runs. */
+/** A run as one folder shows it. Its `settings` still lack the keys of its plan, which depend on the plans of the other runs. */
 interface Folder extends ReadRun {
   readonly runId: string
   readonly yaml: string
-  /** Null if it tried to measure. */
+  /** Why the run never got to a measured stage; null if it did. */
   readonly whyUntried: string | null
 }
 
@@ -59,10 +59,7 @@ export interface ReadRuns {
 /** As in "nightly-1-20270115T080000Z". */
 const NAME_OF_RESULTS = /-\d+-\d{8}T\d{6}Z(-\d+)?$/
 
-/**
- * Returns the result folders directly inside `parent`. Empty if `parent` is itself a result folder, or can't be read: opening it then says
- * why.
- */
+/** Returns the result folders directly inside `parent`. Empty if it is a result folder itself, or can't be read: opening it says why. */
 export async function runFoldersIn(parent: string): Promise<string[]> {
   const names = await readdir(parent).catch(() => [])
   if (hasResultFiles(names)) return []
@@ -77,10 +74,14 @@ export async function runFoldersIn(parent: string): Promise<string[]> {
 
 /**
  * Reads the runs in result folders, or in their parents, and returns each run once, the oldest first. It warns on stderr of each folder
- * that it leaves out, and throws a folder's error only if none can be read, or if fewer than `least` are result folders.
+ * that it leaves out, and throws a folder's error only if none can be read, or if fewer than `foldersMin` are result folders.
  * `onlyTried`: also leaves out the runs that never got to a measured stage (see `whyUntried`), unless that is all of them.
  */
-export async function readRuns(given: readonly string[], least: number, { onlyTried = false } = {}): Promise<ReadRuns> {
+export async function readRuns(
+  given: readonly string[],
+  foldersMin: number,
+  { onlyTried = false } = {},
+): Promise<ReadRuns> {
   const folders: Folder[] = []
   const failures: { dir: string; error: unknown }[] = []
 
@@ -97,7 +98,9 @@ export async function readRuns(given: readonly string[], least: number, { onlyTr
   }
 
   const damaged = failures.filter(({ error }) => describeFailure(error).code === 'RESULTS_DAMAGED')
-  const fatal = folders.length === 0 || folders.length + damaged.length < least ? failures.shift() : undefined
+  // With too few result folders, the first failure is thrown, and only the others are warnings.
+  const hasTooFew = folders.length === 0 || folders.length + damaged.length < foldersMin
+  const fatal = hasTooFew ? failures.shift() : undefined
   const unread = failures.map(({ dir, error }) => `${dir} is left out: ${describeFailure(error).message}`)
   for (const text of unread) process.stderr.write(`warning: ${printable(text)}\n`)
   if (fatal !== undefined) throw fatal.error
@@ -110,10 +113,10 @@ export async function readRuns(given: readonly string[], least: number, { onlyTr
   }
 
   // If no run has measured, their setup stages are all that there is to compare.
-  const leavesOut = onlyTried && runs.some((run) => run.whyUntried === null)
-  const kept = runs.filter((run) => !leavesOut || run.whyUntried === null)
-  const left = runs.filter((run) => leavesOut && run.whyUntried !== null)
-  const untried = left.map((run) => `${run.dir} is left out: ${run.whyUntried}`)
+  const skipsUntried = onlyTried && runs.some((run) => run.whyUntried === null)
+  const kept = runs.filter((run) => !skipsUntried || run.whyUntried === null)
+  const leftOut = runs.filter((run) => skipsUntried && run.whyUntried !== null)
+  const untried = leftOut.map((run) => `${run.dir} is left out: ${run.whyUntried}`)
   for (const text of untried) process.stderr.write(`note: ${printable(text)}\n`)
   return { runs: withPlanKeys(kept), unread, untried }
 }

@@ -1,4 +1,8 @@
-/** `paceline replay`: runs a plan that repeats the operations of a log or a trace. */
+/**
+ * `paceline replay`: runs a plan that repeats the operations of a log or a trace. It plays the log in one of two ways:
+ * - In place: on the objects that the log names or `--existing` has, or a trace on blocks of its own.
+ * - As copies: each gets the objects that the log expects, in a new folder of `--target` that is deleted at the end.
+ */
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -24,9 +28,10 @@ type Command = Options<'replay'>
 interface Log {
   /** A full path. */
   readonly file: string
+  /** A log of operations on objects, the file calls from `paceline capture`, or a trace of the requests to an inference server. */
   readonly kind: 'operations' | 'captured' | 'trace'
-  /** False if only the hosts have it. */
-  readonly isHere: boolean
+  /** The file is on this machine. False if only the hosts have it. */
+  readonly isLocalFile: boolean
 }
 
 /** Runs `paceline replay`, and returns the exit code. A log that can't be played is refused before any agent starts. */
@@ -36,10 +41,12 @@ export async function replayLog(typed: Command): Promise<number> {
   checkFlags(command, log)
 
   const { target, existing, copies } = command
-  const hasOwnFolder = target !== null && !existing && log.kind !== 'trace'
-  const storesNothing = target !== null && kindOf(target) === 'nothing'
-  if (!hasOwnFolder || (storesNothing && copies === null)) return await replayInPlace(command, log)
-  return await replayInOwnFolder(command, log, target)
+  const isInPlace = target === null || existing || log.kind === 'trace'
+  if (isInPlace) return await replayInPlace(command, log)
+
+  // A target that stores nothing needs no objects, so only --copies makes a difference there.
+  const needsNoCopy = kindOf(target) === 'nothing' && copies === null
+  return await (needsNoCopy ? replayInPlace(command, log) : replayAsCopies(command, log, target))
 }
 
 /** Throws BAD_TARGET for an unknown scheme, or a relative path on other hosts. */
@@ -59,12 +66,12 @@ async function lookAtLog(command: Command): Promise<Log> {
   await checkAnswering(file)
   if (existsSync(file)) {
     const kind = (await isCaptured(file)) ? 'captured' : (await isKvTrace(file)) ? 'trace' : 'operations'
-    return { file, kind, isHere: true }
+    return { file, kind, isLocalFile: true }
   }
 
   if (runsHere(command) || !path.isAbsolute(command.log))
     throw inputError('BAD_LOG', `Cannot read the log ${command.log}: there is no such file`)
-  return { file, kind: isNamedLikeTrace(file) ? 'trace' : 'operations', isHere: false }
+  return { file, kind: isNamedLikeTrace(file) ? 'trace' : 'operations', isLocalFile: false }
 }
 
 function checkFlags({ log, target, existing, copies, from, concurrency }: Command, { kind }: Log): void {
@@ -84,11 +91,11 @@ function checkFlags({ log, target, existing, copies, from, concurrency }: Comman
 }
 
 /** Plays a log on the objects that are there, or a trace on blocks of its own. */
-async function replayInPlace(command: Command, { file, kind, isHere }: Log): Promise<number> {
+async function replayInPlace(command: Command, { file, kind, isLocalFile }: Log): Promise<number> {
   const { speed, target, from, concurrency, cacheBlocks, blockSize, putSize } = command
-  const isKnownLog = isHere && kind === 'operations'
+  const isReadableLog = isLocalFile && kind === 'operations'
   const uri = target === null ? null : asUri(target)
-  if (isKnownLog) await refusing(readReplayLog({ ...specOf(command, file), target: uri }))
+  if (isReadableLog) await asInputError(readReplayLog({ ...specOf(command, file), target: uri }))
 
   const settings = {
     speed: speed === 0 ? 'max' : speed,
@@ -101,13 +108,13 @@ async function replayInPlace(command: Command, { file, kind, isHere }: Log): Pro
   }
   const asRun = { ...run.schema.parse({}).options, ...command, plan: 'replay.yaml' }
   const text = planOfLog(file, settings, kind === 'trace')
-  // The plan doesn't know what its file is, and would also announce what a trace does.
-  const isAnnounced = isKnownLog && (uri === null || kindOf(uri) !== 'nothing')
+  // The plan's own announcement doesn't know the kind of its file, so it would also say what a trace does.
+  const isAnnounced = isReadableLog && (uri === null || kindOf(uri) !== 'nothing')
   const announcement = isAnnounced
     ? logSentence('The replay', { log: file, target }, 'What it writes stays there.')
     : undefined
-  const made = { text, announcement, inputs: isHere ? [file] : [], isResumable: true }
-  return await launch(withLogAllowed(asRun, file, isHere), made)
+  const made = { text, announcement, inputs: isLocalFile ? [file] : [], isResumable: true }
+  return await launch(withLogAllowed(asRun, file, isLocalFile), made)
 }
 
 /** Returns how the agents will read the log. */
@@ -115,21 +122,24 @@ function specOf({ speed, from, putSize }: Command, file: string): Omit<LogOfCopi
   return { log: file, speed: speed === 0 ? null : (speed ?? 1), from, ...(putSize !== null && { putBytes: putSize }) }
 }
 
-async function replayInOwnFolder(
+async function replayAsCopies(
   given: Command,
-  { file, isHere, kind: logKind }: Log,
+  { file, isLocalFile, kind: logKind }: Log,
   target: string,
 ): Promise<number> {
   const { speed, from, concurrency, putSize, copies } = given
   const { log: _, ...flags } = given
   const settings = { speed: speed === 0 ? 'max' : speed, from, put_size: putSize, concurrency }
-  const course = isHere ? await refusing(readCourse({ ...specOf(given, file), base: asUri(target) }, file)) : null
-  const inputs = isHere ? [file] : []
+  // What the log needs and does, for the announcement. Reading it also finds its faults.
+  const course = isLocalFile
+    ? await asInputError(readCourse({ ...specOf(given, file), base: asUri(target) }, file))
+    : null
+  const inputs = isLocalFile ? [file] : []
 
   if (kindOf(target) === 'nothing') {
     const asRun = { ...run.schema.parse({}).options, ...flags, plan: 'replay.yaml' }
     const text = planOfCopies(file, target, copies, settings)
-    return await launch(withLogAllowed(asRun, file, isHere), { text, inputs })
+    return await launch(withLogAllowed(asRun, file, isLocalFile), { text, inputs })
   }
 
   const { kind, place, isHere: runsLocally, command } = await chooseTarget('replay', target, flags, false)
@@ -149,15 +159,17 @@ async function replayInOwnFolder(
     announcement: announcementOf(course, folder),
     inputs,
   }
-  return await launchInOwnFolder(withLogAllowed(command, file, isHere), made, [place])
+  return await launchInOwnFolder(withLogAllowed(command, file, isLocalFile), made, [place])
 }
 
 const asUri = (target: string): string => (target.startsWith('/') ? `file://${target}` : target)
 
-/** With --allow, agents that read the log themselves must also be allowed to. Other hosts get it from the command. */
-function withLogAllowed<Run extends Options<'run'>>(command: Run, file: string, isHere: boolean): Run {
-  const isBrought = isHere && hasLauncher(command)
-  return command.allow.length === 0 || isBrought ? command : { ...command, allow: [...command.allow, `file://${file}`] }
+/** Adds the log to `--allow`, if that flag is given, so that the agents may read it. A log that is sent to the hosts doesn't need that. */
+function withLogAllowed<Run extends Options<'run'>>(command: Run, file: string, isLocalFile: boolean): Run {
+  const isSentToHosts = isLocalFile && hasLauncher(command)
+  return command.allow.length === 0 || isSentToHosts
+    ? command
+    : { ...command, allow: [...command.allow, `file://${file}`] }
 }
 
 function announcementOf(course: Course | null, folder: string): string {
@@ -174,7 +186,7 @@ function announcementOf(course: Course | null, folder: string): string {
 }
 
 /** Turns the fault of a log into a refusal of the command line. */
-function refusing<Read>(reading: Promise<Read>): Promise<Read> {
+function asInputError<Read>(reading: Promise<Read>): Promise<Read> {
   return reading.catch((error: unknown) => {
     throw error instanceof IoError ? inputError('BAD_LOG', error.message) : error
   })

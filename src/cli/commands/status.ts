@@ -1,4 +1,7 @@
-/** `paceline status`: asks one peer for the list of peers, then each peer for its status. */
+/**
+ * `paceline status`: asks one peer for the list of peers, then each peer for its status. A row's `status` is null if its peer hasn't
+ * answered. Its `core` is what the peer knows of the leader, the plan and the barrier, and its `work` is the progress of its stage.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { askPeers, type PeerRow } from '../../agent/control/ask-peers.ts'
@@ -29,15 +32,13 @@ import { say } from '../terminal/say.ts'
 const NAME_WIDTH = 24
 const ASK_AGAIN_MS = 250
 
-/**
- * Runs `paceline status`: prints the state of each peer of a run. Returns the exit code, which is 1 if `--until-all-back` has waited in
- * vain.
- */
+/** Prints the state of each peer of a run. Returns the exit code, which is 1 if `--until-all-back` has waited in vain. */
 export async function showStatus(command: Options<'status'>): Promise<number> {
   await using mesh = await joinAsClient(command).catch((error: unknown) => {
     if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
     throw withLines(error, [`To see a run that was launched on other hosts: paceline run --attach ${command.runId}`])
   })
+
   const { untilAllBack } = command
   const until = performance.now() + (untilAllBack ?? 0)
   let rows = await askPeers(mesh)
@@ -45,6 +46,7 @@ export async function showStatus(command: Options<'status'>): Promise<number> {
     await sleep(ASK_AGAIN_MS)
     rows = await askPeers(mesh)
   }
+
   const why = untilAllBack === null ? null : whyNotAllBack(rows)
   const exit = why === null ? 0 : 1
   const leader = rows.find((row) => row.status?.core.role === 'leader')?.name ?? null
@@ -60,20 +62,24 @@ export async function showStatus(command: Options<'status'>): Promise<number> {
  * Pure.
  */
 export function whyNotAllBack(rows: readonly Pick<PeerRow, 'status'>[]): string | null {
-  const running = rows.flatMap(({ status }) =>
-    status?.core.plan != null && status.core.sequence > 0 ? status.core : [],
-  )
+  const running = rows.flatMap(({ status }) => (status !== null && runsPlan(status) ? status.core : []))
   const [leader] = running
     .filter(({ role, unilateral }) => role === 'leader' && !unilateral)
     .sort((a, b) => b.term - a.term)
   if (leader === undefined) return running.length === 0 ? 'no plan is running' : 'the plan has no leader'
+
   const following = running.filter((one) => one.plan?.uid === leader.plan?.uid && one.leader?.peer === leader.self.peer)
   const silent = leader.members.filter(({ peer }) => !following.some(({ self }) => self.peer === peer))
+  // `vacant`: the agents that the leader knows to be lost.
   const missing = [...new Set([...(leader.vacant ?? []), ...silent.map(({ name }) => name)])]
   if (missing.length > 0) return `the plan lacks ${someOf(missing)}`
+
   const preparing = rows.flatMap(({ status }) => (status !== null && isPreparing(status) ? status.core.self.name : []))
   return preparing.length === 0 ? null : `the load of ${someOf(preparing)} hasn't begun`
 }
+
+/** At sequence 0, the start of a plan is only proposed. */
+const runsPlan = (status: PeerStatus | null): boolean => status?.core.plan != null && status.core.sequence > 0
 
 /** It is in a stage, and has said that its load begins later. */
 function isPreparing({ core, work }: PeerStatus): boolean {
@@ -81,44 +87,60 @@ function isPreparing({ core, work }: PeerStatus): boolean {
   return work.progress.seconds === 0 && work.progress.isOver !== true
 }
 
-/** A table for people. Pure. */
+/** Returns what `status` prints for people: lines on the leader, the plan and any problems, and a table of the peers. Pure. */
 function renderStatus(runId: string, rows: readonly PeerRow[], isVerbose: boolean): string {
   const answered = rows.filter((row) => row.status !== null)
   const leader = answered.find((row) => row.status?.core.role === 'leader')
-  // At sequence 0 the start of a plan is only proposed.
-  const plan = answered.find(({ status }) => status?.core.plan != null && status.core.sequence > 0)?.status ?? null
-  // A busy leader may be too slow to answer.
-  const followed = answered.find(({ status }) => status?.core.leader != null)?.status?.core.leader
-  const leaderName = leader?.name ?? (followed == null ? 'none yet' : `${followed.name}, which hasn't answered`)
-  const term = leader?.status == null ? '' : ` in term ${leader.status.core.term}`
-  const lines = [`run ${runId}: ${plural(rows.length, 'peer')}, leader: ${leaderName}${term}`]
-  if (plan !== null) {
-    const { core } = plan
-    const stages = plan.plan?.stages ?? []
-    const stage = core.stage === null ? '' : `, stage ${core.sequence} of ${stages.length} (${core.stage})`
-    lines.push(`plan ${core.plan?.number ?? ''}${stage}${core.unilateral ? ', running alone without a quorum' : ''}`)
-    if (leader?.status != null) lines.push(...describeBarrier(leader.status))
-    const awaited = (leader?.status?.core ?? core).awaited ?? []
-    if (awaited.length > 0) lines.push(describeAwaited(awaited.map(({ name, forMs }) => ({ name, awaitedMs: forMs }))))
-  } else {
-    const isWaiting = answered.some(({ status }) => status !== null && status.core.submissions.length > 0)
-    lines.push(isWaiting ? 'no plan is running; one is waiting for agents' : 'no plan is running')
-  }
-  for (const { name, status } of answered) {
-    const leaderless = status?.core.leaderless ?? null
-    if (leaderless !== null) lines.push(`! ${name}: ${describeLeaderless(leaderless)}`)
-  }
-  lines.push(
+  const lines = [
+    `run ${runId}: ${plural(rows.length, 'peer')}, leader: ${describeLeader(answered, leader)}`,
+    ...describePlan(answered, leader?.status ?? null),
+    ...describeLeaderlessPeers(answered),
     ...describeConnections(answered.map(({ name, peerId, status }) => ({ name, peerId, peers: status?.peers ?? [] }))),
-  )
-  lines.push(...startLines(answered))
-  for (const [name, same] of Map.groupBy(rows, (row) => row.name)) {
-    if (same.length > 1) lines.push(`! ${same.map(({ peerId }) => peerId).join(' and ')} have the same name, ${name}`)
-  }
+    ...describeStartSkew(answered),
+    ...describeSameNames(rows),
+  ]
   const table = isVerbose
     ? renderColumns([DETAIL_HEADS, ...rows.map(detailCells)])
     : renderColumns([WORK_HEADS, ...rows.map(workCells)])
   return printableLines(`${[...lines, '', ...table].join('\n')}\n`)
+}
+
+function describeLeader(answered: readonly PeerRow[], leader: PeerRow | undefined): string {
+  if (leader?.status != null) return `${leader.name} in term ${leader.status.core.term}`
+
+  // A busy leader may be too slow to answer.
+  const followed = answered.find(({ status }) => status?.core.leader != null)?.status?.core.leader
+  return followed == null ? 'none yet' : `${followed.name}, which hasn't answered`
+}
+
+function describePlan(answered: readonly PeerRow[], leader: PeerStatus | null): string[] {
+  const member = answered.find(({ status }) => runsPlan(status))?.status
+  if (member == null) {
+    const isWaiting = answered.some(({ status }) => status !== null && status.core.submissions.length > 0)
+    return [isWaiting ? 'no plan is running; one is waiting for agents' : 'no plan is running']
+  }
+
+  const { core, plan } = member
+  const stage = core.stage === null ? '' : `, stage ${core.sequence} of ${plan?.stages.length ?? 0} (${core.stage})`
+  const awaited = ((leader?.core ?? core).awaited ?? []).map(({ name, forMs }) => ({ name, awaitedMs: forMs }))
+  return [
+    `plan ${core.plan?.number ?? ''}${stage}${core.unilateral ? ', running alone without a quorum' : ''}`,
+    ...(leader === null ? [] : describeBarrier(leader)),
+    ...(awaited.length > 0 ? [describeAwaited(awaited)] : []),
+  ]
+}
+
+function describeLeaderlessPeers(rows: readonly PeerRow[]): string[] {
+  return rows.flatMap(({ name, status }) => {
+    const leaderless = status?.core.leaderless ?? null
+    return leaderless === null ? [] : `! ${name}: ${describeLeaderless(leaderless)}`
+  })
+}
+
+function describeSameNames(rows: readonly PeerRow[]): string[] {
+  return [...Map.groupBy(rows, (row) => row.name)]
+    .filter(([, same]) => same.length > 1)
+    .map(([name, same]) => `! ${same.map(({ peerId }) => peerId).join(' and ')} have the same name, ${name}`)
 }
 
 /** Returns the line about the open barrier, which only the leader knows; none if it has no plan. */
@@ -137,20 +159,21 @@ const WORK_HEADS = ['NAME', 'STATE', 'DONE', 'LEFT', 'OPS/S', 'THROUGHPUT', 'ERR
 /** The long address goes last, so that the other columns stay aligned on a narrow terminal. */
 const DETAIL_HEADS = ['NAME', 'RUNTIME', 'VERSION', 'ROLE', 'TERM', 'STAGE', 'READY', 'OFFSET', 'ROUND TRIP', 'ADDRESS']
 
-/**
- * Returns a peer's row in the table of `paceline status`: its name, its state, and its progress and rates in the running stage. The row
- * fits into 80 columns.
- */
+/** Returns a peer's row, which fits into 80 columns: its name, its state, and its progress and rates in the running stage. */
 export function workCells({ name, status, gone }: Pick<PeerRow, 'name' | 'status' | 'gone'>): string[] {
   const row = (...cells: string[]) => WORK_HEADS.map((_, at) => [clip(name, NAME_WIDTH), ...cells][at] ?? '-')
   if (status === null) return row(gone ? 'gone' : 'no answer')
+
   const { core, work } = status
   if (core.plan === null || !core.members.some(({ peer }) => peer === core.self.peer)) return row('idle')
   if (core.sequence === 0 || isPreparing(status)) return row('preparing')
+
+  // A peer is ready when it has finished the stage. Its progress may still be that of an earlier one.
   const isReady = core.ready.includes(core.self.peer)
   if (work?.sequence !== core.sequence) return isReady ? row('done', '100%') : row('running')
   const { done, opsPerSecond, bytesPerSecond, errors } = work.progress
   if (isReady) return row('done', '100%', '0 s', '0', '0', formatCount(errors))
+
   const estimate = secondsLeftOf(work.progress)
   const left = estimate === null ? null : Math.round(estimate)
   const time = left === null ? '-' : left === 0 ? '0 s' : withoutZeros(formatSeconds(left))
@@ -162,7 +185,7 @@ export function workCells({ name, status, gone }: Pick<PeerRow, 'name' | 'status
 }
 
 /** For the current or last plan: how far apart its members started each stage. */
-function startLines(rows: readonly PeerRow[]): string[] {
+function describeStartSkew(rows: readonly PeerRow[]): string[] {
   const plans = rows.flatMap(({ status }) => (status?.plan == null ? [] : [status.plan]))
   const latest = Math.max(...plans.map(({ number }) => number))
   const [fullest] = plans.filter(({ number }) => number === latest).sort((a, b) => b.starts.length - a.starts.length)

@@ -1,12 +1,9 @@
-/**
- * What the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat them. It also has
- * the takeovers and losses that no other line tells. Pure.
- */
+/** What the last screen says about the faults that `--kill` and the delays (`--slow`, `--freeze`, `--cut`) cause at barriers. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
 import { type PlannedFault, plannedFaultsIn, type StageSummary } from '../../criteria/mod.ts'
 import { readFault } from '../../plan/mod.ts'
-import { describeComparedLogs, lostAtLastBarrier, type Takeover, takeoversIn } from '../../report/mod.ts'
+import { describeComparedLogs } from '../../report/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import type { DelayKind, FaultFlags, FaultKind } from '../../shared/deeds.ts'
 import { formatMilliseconds } from '../../shared/format.ts'
@@ -15,7 +12,6 @@ import { printable } from '../../shared/width.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { commandLine } from './command-lines.ts'
 import type { Killed, KillLogs } from './kill-logs.ts'
-import type { Details, Outcome } from './outcome.ts'
 
 /**
  * Returns all kills of a run, from the agents' logs and from its summary, with the comparison of the decision logs. Null if no fault was
@@ -36,8 +32,9 @@ export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined):
 }
 
 /**
- * Takes the takeover from the kill's event, so that the last screen has the same time as the report. The event counts from when the kill
- * was due, and the log from the signal, a moment later. `barrierMs` is moved to the event's origin, or it could be less than the takeover.
+ * Returns the kill with the successor and the takeover time of its event in the summary, so that the last screen agrees with the report.
+ * The event counts from when the kill was due, and the agent's log from the signal, a moment later. So `barrierMs`, which comes from the
+ * log, gets that difference added. Otherwise the barrier could seem to end before the takeover.
  */
 function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
   const event = summary?.events?.find(
@@ -52,19 +49,31 @@ function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
 }
 
 /** Returns the kills that the summary lists. They have no times, because the decisions only say who died. */
-function killsIn({ stages, leaders }: RunSummary): Killed[] {
-  return stages.flatMap(({ sequence, name, leader, killed = [] }) =>
+function killsIn(summary: RunSummary): Killed[] {
+  return summary.stages.flatMap(({ sequence, name, leader, killed = [] }) =>
     killed.map((agent): Killed => {
-      const wasLeader = leaders.findLast(({ fromSequence }) => fromSequence < sequence)?.name === agent
-      const back = stages.find((later) => later.sequence >= sequence && later.returned?.includes(agent))
+      const wasLeader = leaderBefore(summary, sequence) === agent
+      const returnedAt = stageOfReturn(summary, agent, sequence)
       return {
         ...{ agent, sequence, stage: name, wasLeader, successor: wasLeader ? leader : null },
         ...{ takeoverMs: null, barrierMs: null },
-        ...(back !== undefined && { returnedAt: back.sequence }),
+        ...(returnedAt !== undefined && { returnedAt }),
       }
     }),
   )
 }
+
+function leaderBefore({ leaders }: RunSummary, sequence: number): string | undefined {
+  return leaders.findLast(({ fromSequence }) => fromSequence < sequence)?.name
+}
+
+/** Returns the first stage from `sequence` on in which the agent came back. */
+function stageOfReturn({ stages }: RunSummary, agent: string, sequence: number): number | undefined {
+  return stages.find((later) => later.sequence >= sequence && later.returned?.includes(agent))?.sequence
+}
+
+/** A stage has no leader's name if no decision at its barrier is known. */
+const isDecided = ({ leader }: StageSummary): boolean => leader !== ''
 
 /**
  * Returns what the last screen says about planned faults: each fault, whether the decision logs agree, and the flags that repeat the
@@ -78,7 +87,7 @@ export function describeChaos(
 ): string {
   const { kills, decisions, isOfFolders } = logs
   const planned = summary === null ? [] : plannedFaultsIn(summary)
-  const told = [
+  const struck = [
     ...(summary === null ? [] : summary.stages.flatMap((stage) => describeDelays(stage, summary))),
     ...kills.map((one) => ({ sequence: one.sequence, line: describeKill(one, summary) })),
   ].sort((a, b) => a.sequence - b.sequence)
@@ -91,11 +100,11 @@ export function describeChaos(
   const hasDelays = summary?.delays !== undefined
 
   const lines = [
-    ...told.map(({ line }) => line),
-    ...describeMissedFaults(told.length > 0, unreached, lacksLogs, hasDelays),
+    ...struck.map(({ line }) => line),
+    ...describeMissedFaults(unreached, { hasHit: struck.length > 0, lacksLogs, hasDelays }),
     describeComparedLogs(logs, summary?.agents.length ?? 0),
   ]
-  if (summary !== null && told.length > 0 && planned.length > 0 && command !== undefined) {
+  if (summary !== null && struck.length > 0 && planned.length > 0 && command !== undefined) {
     const { backAfter } = command
     const flags = { ...flagsToRepeat(summary), backAfter: backAfter === null ? null : durationText(backAfter) }
     lines.push(
@@ -106,59 +115,10 @@ export function describeChaos(
   return lines.map(printable).join('\n')
 }
 
-/**
- * Returns a line for the takeovers that no planned fault explains, and for the losses that no decision has. The checks and warnings tell
- * all other losses.
- */
-export function describeUnplanned(end: Pick<Outcome, 'summary'> & Omit<Details, 'machines'>): string[] {
-  const { summary, killLogs, observed = [], killedHere = [] } = end
-  if (summary === null) return []
-
-  const { kills = [] } = chaosOf(summary, killLogs) ?? {}
-  const isTold = ({ from, to, stage }: Takeover): boolean =>
-    kills.some(({ agent, successor }) => agent === from && successor === to) ||
-    stage?.delayed?.some(({ agent }) => agent === from) === true
-  const takeovers = takeoversIn(summary, observed).filter((one) => !isTold(one))
-
-  const excluded = new Set(summary.stages.flatMap((stage) => stage.excluded.map(({ name }) => name)))
-  const ended = killedHere.filter((name) => summary.status === 'completed' && !excluded.has(name))
-  const closed = [...lostAtLastBarrier(summary, observed).keys()].filter((name) => !ended.includes(name))
-  return [
-    ...describeLateLoss(ended, 'its process ended', 'their processes ended'),
-    ...describeLateLoss(closed, 'its connection closed', 'their connections closed'),
-    ...describeTakeovers(takeovers),
-  ].map(printable)
-}
-
-function describeLateLoss(names: readonly string[], ofOne: string, ofSeveral: string): string[] {
-  if (names.length === 0) return []
-
-  const [lost, whose] = names.length === 1 ? [`was lost (${ofOne})`, 'its'] : [`were lost (${ofSeveral})`, 'their']
-  return [`${someOf(names)} ${lost} at the end of the plan, after reporting all ${whose} work.`]
-}
-
-/** More takeovers share a line. */
-const TAKEOVER_LINES_MAX = 3
-
-function describeTakeovers(takeovers: readonly Takeover[]): string[] {
-  if (takeovers.length > TAKEOVER_LINES_MAX)
-    return [`The leader changed ${takeovers.length} times, to ${someOf(takeovers.map(({ to }) => to))}.`]
-
-  return takeovers.map(({ from, to, stage }) => {
-    const when = stage === undefined ? '' : ` in stage ${stage.sequence} (${stage.name})`
-    return `${to} took over from ${from} as leader${when}.`
-  })
-}
-
-/**
- * Says which planned faults didn't happen. `unreached`: those at whose barriers nothing was decided. If logs are missing, such a fault may
- * have happened all the same.
- */
+/** Says which faults didn't happen. Nothing was decided at the barriers of the `unreached` ones, so without logs they may have. */
 function describeMissedFaults(
-  hasHit: boolean,
   unreached: readonly PlannedFault[],
-  lacksLogs: boolean,
-  hasDelays: boolean,
+  { hasHit, lacksLogs, hasDelays }: Record<'hasHit' | 'lacksLogs' | 'hasDelays', boolean>,
 ): string[] {
   const byKind = Map.groupBy(unreached, ({ kind }) => kind)
   const flags = [...byKind].map(([kind, same]) => `--${kind} ${someOf(same.map(({ flag }) => flag))}`).join(' and ')
@@ -173,30 +133,27 @@ function describeMissedFaults(
 
 const DID: Readonly<Record<DelayKind, string>> = { slow: 'Delayed', freeze: 'Froze', cut: 'Cut off' }
 
-function describeDelays(stage: StageSummary, { stages, leaders }: RunSummary): { sequence: number; line: string }[] {
+function describeDelays(stage: StageSummary, summary: RunSummary): { sequence: number; line: string }[] {
   const { sequence, name, leader, delayed = [] } = stage
-  const formerLeader = leaders.findLast(({ fromSequence }) => fromSequence < sequence)?.name
 
   return delayed.map(({ agent, kind, ms }) => {
-    const wasLeader = agent === formerLeader
+    const wasLeader = agent === leaderBefore(summary, sequence)
     const sentences = [
       `${DID[kind]} ${wasLeader ? 'the leader ' : ''}${agent} for ${durationText(ms)} at the barrier of stage ${sequence} (${name}).`,
-      ...(wasLeader && leader !== '' && leader !== agent ? [`${leader} took over.`] : []),
+      ...(wasLeader && isDecided(stage) && leader !== agent ? [`${leader} took over.`] : []),
       describeBarrierAfterDelay(agent, stage),
     ]
 
-    const back = stages.find((later) => later.sequence >= sequence && later.returned?.includes(agent))
-    if (back !== undefined) sentences.push(`${agent} came back in stage ${back.sequence}.`)
+    const returnedAt = stageOfReturn(summary, agent, sequence)
+    if (returnedAt !== undefined) sentences.push(`${agent} came back in stage ${returnedAt}.`)
     return { sequence, line: sentences.join(' ') }
   })
 }
 
 /** Says what the barrier did about an agent that was delayed. */
-function describeBarrierAfterDelay(
-  agent: string,
-  { leader, outcome, policy, unilateral, excluded, waitedMs, waitedFor }: StageSummary,
-): string {
-  if (leader === '') return 'No decision at that barrier is known.'
+function describeBarrierAfterDelay(agent: string, stage: StageSummary): string {
+  const { leader, outcome, policy, unilateral, excluded, waitedMs, waitedFor } = stage
+  if (!isDecided(stage)) return 'No decision at that barrier is known.'
   if (outcome === 'aborted') return `The barrier aborted the run (${policy}).`
   if (unilateral) return `${leader} went on alone, without a quorum (${policy}).`
 
@@ -220,7 +177,7 @@ function describeKill(killed: Killed, summary: RunSummary | null): string {
 }
 
 function describeBarrierAfterKill({ sequence, barrierMs }: Killed, summary: RunSummary | null): string {
-  const stage = summary?.stages.find((one) => one.sequence === sequence && one.leader !== '' && !one.unilateral)
+  const stage = summary?.stages.find((one) => one.sequence === sequence && isDecided(one) && !one.unilateral)
   const isAborted = stage?.outcome === 'aborted'
   if (barrierMs !== null)
     return `The run ${isAborted ? 'aborted' : 'went on'} ${formatMilliseconds(barrierMs)} after the kill.`

@@ -1,4 +1,4 @@
-/** Searches result folders for the runs that a deletion concerns. */
+/** Searches result folders for the runs that a deletion (`--cleanup-run` or `--delete-data`) concerns. */
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -14,7 +14,7 @@ import { say } from '../terminal/say.ts'
 import { isStillWritten, lastChangeIn } from './resume/former-agents.ts'
 import { hasWorked } from './resume/resumed-run.ts'
 
-/** Of a result folder: the run's ID, the plan's number, and the time. */
+/** Matches "nightly-1-20270115T080000Z": the run's ID (group 1), the plan's number, and the time (group 2), perhaps with a counter. */
 export const FOLDER_NAME = /^(.+)-\d+-(\d{8}T\d{6}Z(?:-\d+)?)$/
 const RUN_IDS_MAX = 10
 /** A running plan changes its folder each second. The rest is for a file server whose clock is behind, ms. */
@@ -63,15 +63,13 @@ export async function runsIn(out: string, runId: string): Promise<EarlierRun[]> 
   return runs
 }
 
-/**
- * Returns the IDs of the last few runs that have a result folder in `out`, the newest first. The folder of a cleanup doesn't count, because
- * it may have a mistyped ID too.
- */
+/** Returns the IDs of the last few runs in `out`, the newest first. A cleanup doesn't count, because its ID may be mistyped too. */
 export async function runIdsIn(out: string): Promise<string[]> {
   const ids = new Set<string>()
   for (const name of await foldersIn(out)) {
     const yaml = await planTextIn(path.join(out, name))
-    if (yaml !== '' && !/\bleft_behind:/.test(yaml)) ids.add(FOLDER_NAME.exec(name)?.[1] ?? name)
+    const isCleanup = /\bleft_behind:/.test(yaml)
+    if (yaml !== '' && !isCleanup) ids.add(FOLDER_NAME.exec(name)?.[1] ?? name)
     if (ids.size === RUN_IDS_MAX) break
   }
   return [...ids]
@@ -86,8 +84,9 @@ export async function findRunSharingObjects(cleanup: Plan, out: string): Promise
     const dir = path.join(out, name)
     if ((await lastChangeIn(dir).catch(() => 0)) < Date.now() - RECENT_MS) continue
 
-    const run = await readRun(dir, await planTextIn(dir))
-    if (run === null || run.plan.outline.removal !== undefined) continue
+    const run = await runUnlessDamaged(dir, await planTextIn(dir))
+    const onlyDeletes = run?.plan.outline.removal !== undefined
+    if (run === null || onlyDeletes) continue
 
     const [agent = ''] = run.summary.agents
     const deleted = new Set(preparedPlaces(cleanup, agent))
@@ -107,20 +106,24 @@ function preparedPlaces(plan: Plan, agent: string): string[] {
  */
 export async function hostsWithDataOf(deletion: Plan, out: string): Promise<string[]> {
   const sets = deletedSets(deletion)
-  const names = sets.map((set) => path.basename(set))
+  if (sets.length === 0) return []
+
+  const setNames = sets.map((set) => path.basename(set))
   const holding = new Set<string>()
+  // The folders come newest first, so these hosts were cleaned after the run that the loop looks at.
   const cleaned = new Set<string>()
 
-  for (const name of sets.length === 0 ? [] : await foldersIn(out)) {
+  for (const name of await foldersIn(out)) {
     const dir = path.join(out, name)
     const yaml = await planTextIn(dir)
-    const run = names.some((one) => yaml.includes(one)) ? await readRun(dir, yaml) : null
+    const run = setNames.some((one) => yaml.includes(one)) ? await runUnlessDamaged(dir, yaml) : null
     if (run === null) continue
 
     const { plan, summary } = run
     const hosts = summary.machines.map(({ host }) => host)
     const deleted = deletedSets(plan)
-    if (sets.every((set) => deleted.includes(set))) {
+    const isSameDeletion = sets.every((set) => deleted.includes(set))
+    if (isSameDeletion) {
       if (summary.verdict === 'passed') break
       if (hasCleanedItsHosts(summary)) for (const host of hosts) cleaned.add(host)
     } else if (hasDataOnEachHost(run) && keptSets(plan).some((set) => sets.includes(set))) {
@@ -130,7 +133,7 @@ export async function hostsWithDataOf(deletion: Plan, out: string): Promise<stri
   return [...holding].filter(Boolean)
 }
 
-/** A local file system alone doesn't show that, because containers with different host names can share one. */
+/** Tells whether each host got its own copy of the data. A local file system alone doesn't show that: containers can share one. */
 function hasDataOnEachHost({ plan, summary }: EarlierRun): boolean {
   return plan.claimFor('').sharing === 'isolated' && usesOwnDisks(summary) && hasWorked(plan, summary)
 }
@@ -155,7 +158,7 @@ function keptSets({ stages }: Plan): string[] {
 }
 
 /** Null if the folder has no plan, or is damaged. That must not keep a deletion from starting. */
-async function readRun(dir: string, yaml: string): Promise<EarlierRun | null> {
+async function runUnlessDamaged(dir: string, yaml: string): Promise<EarlierRun | null> {
   const plan = readablePlan(yaml)
   if (plan === null) return null
 

@@ -9,13 +9,14 @@ import { findingsInJson, renderLastScreen } from '../../report/mod.ts'
 import { printJson } from '../terminal/json.ts'
 import type { Announced } from '../terminal/notices.ts'
 import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
-import { chaosOf, describeChaos, describeUnplanned } from './chaos-lines.ts'
+import { chaosOf, describeChaos } from './chaos-lines.ts'
 import type { Started } from './command-lines.ts'
 import { lastLinesOf, verdictOfEnd, whyOf } from './last-lines.ts'
 import { type Outcome, quitBy } from './outcome.ts'
 import type { SessionOptions } from './session-options.ts'
 import { shortPath } from './short-path.ts'
 import type { Stop, StopReason } from './stop.ts'
+import { describeUnplanned } from './unplanned-lines.ts'
 
 /** A plan that a command starts. */
 export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {

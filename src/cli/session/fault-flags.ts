@@ -9,7 +9,7 @@ import { durationText } from '../../shared/quantities.ts'
 import { printable } from '../../shared/width.ts'
 
 export interface ChaosFlags extends Partial<FaultFlags> {
-  /** In ms. */
+  /** How long a killed agent stays away before it is started again, ms. Null: for good. */
   readonly backAfter: number | null
 }
 
@@ -23,17 +23,14 @@ interface KillPoint extends Pick<BarrierSpec, 'policy' | 'rejoinMs'> {
 /** What keeps the plan from going on after a barrier, or a kill from happening at it. */
 interface Obstacle {
   readonly why: string
-  /** Otherwise all kills take place, and the user sees how the plan ends. */
+  /** True: a planned kill couldn't take place, so the command is refused. False: all kills take place, so the user only gets a note. */
   readonly preventsKill: boolean
 }
 
 const MINUTE_MS = 60_000
 const ADVISED_BACK_AFTER_MS = 1000
 
-/**
- * Returns the barrier's `rejoin` time, in ms, that lets a killed agent come back after `backAfter` ms: whole minutes, of which at least one
- * is left for the restart.
- */
+/** Returns a `rejoin` time for an agent that stays away for `backAfter`: whole minutes, with at least one for the restart. Both in ms. */
 export function rejoinFor(backAfter: number): number {
   return (Math.ceil(backAfter / MINUTE_MS) + 1) * MINUTE_MS
 }
@@ -53,7 +50,7 @@ export function checkFaults({ backAfter, ...flags }: ChaosFlags, plan: Plan, age
   const crowded = points.find((point) => point.kills.length >= agents.length)
   if (crowded !== undefined) {
     const counts = `${plural(crowded.kills.length, 'kill')} after stage ${crowded.stage.name} would leave none of the ${agents.length} agents`
-    throw refusal('kill', `${counts}. Use ${2 * crowded.kills.length + 1} or more`)
+    throw refusal('kill', `${counts}. Use ${agentsToSurvive(crowded.kills.length)} or more`)
   }
 
   const obstacle = obstacleIn(points, agents.length, backAfter)
@@ -62,6 +59,9 @@ export function checkFaults({ backAfter, ...flags }: ChaosFlags, plan: Plan, age
   if (obstacle.preventsKill) throw usageError(text)
   return text
 }
+
+/** More than half of the agents must stay alive. */
+const agentsToSurvive = (kills: number): number => 2 * kills + 1
 
 function refusal(kind: FaultKind, why: string): Error {
   return usageError(printable(`--${kind}: ${why}`))
@@ -97,7 +97,7 @@ function killPointsOf(all: readonly AgentFault[], { stages, resumesAt = 1 }: Pla
   })
 }
 
-/** Plays the kills through, and counts the agents that are left. */
+/** Plays the kills through, barrier by barrier, and returns the first obstacle. Null if the run survives all kills. */
 function obstacleIn(points: readonly KillPoint[], agents: number, backAfter: number | null): Obstacle | null {
   const dead = new Set<string>()
   let members = agents
@@ -110,6 +110,7 @@ function obstacleIn(points: readonly KillPoint[], agents: number, backAfter: num
       return { why: `${twice} is dead by stage ${stage.name}, so it can't be killed again`, preventsKill: true }
     }
 
+    // A run that ends at this barrier never gets to the kills at later ones.
     const preventsKill = point !== points.at(-1)
     const later = preventsKill ? ', before the later kills' : ''
     if (policy === 'all_or_nothing') {
@@ -131,32 +132,35 @@ function obstacleIn(points: readonly KillPoint[], agents: number, backAfter: num
   return null
 }
 
+/** Tells whether the barrier waits long enough for a killed agent to come back. */
 function isAwaited({ rejoinMs = 0 }: KillPoint, backAfter: number | null): boolean {
   return backAfter !== null && rejoinMs > backAfter
 }
 
-/** Names all that is missing at once, so that the next line isn't refused for another reason. */
+/** Names the agents and flags with which the run would survive all kills: all at once, so that the next try isn't refused again. */
 function adviceOn(points: readonly KillPoint[], plan: Plan, agents: number, backAfter: number | null): string {
-  const needed = 2 * Math.max(...points.map(({ kills }) => kills.length)) + 1
-  const tolerant = points.map((point): KillPoint => ({ ...point, policy: 'majority' }))
-  const mustReturn = backAfter !== null || obstacleIn(tolerant, Math.max(agents, needed), null) !== null
+  const needed = agentsToSurvive(Math.max(...points.map(({ kills }) => kills.length)))
+  // If enough agents and majority barriers don't save the run, the killed agents must come back between the kills.
+  const withMajority = points.map((point): KillPoint => ({ ...point, policy: 'majority' }))
+  const mustReturn = backAfter !== null || obstacleIn(withMajority, Math.max(agents, needed), null) !== null
   const pauseMs = backAfter ?? ADVISED_BACK_AFTER_MS
 
-  const strict = points.filter(({ policy }) => policy === 'all_or_nothing')
-  const hasty = mustReturn ? points.filter((point) => !isAwaited(point, pauseMs)) : []
+  const needMajority = points.filter(({ policy }) => policy === 'all_or_nothing')
+  const needRejoin = mustReturn ? points.filter((point) => !isAwaited(point, pauseMs)) : []
   // The plan's `barrier` doesn't reach an implied validation, and `barrier_sync` overrides it.
-  const needsSync = [...strict, ...hasty].some(({ stage }) => stage.validates) || plan.yaml.includes('barrier_sync')
+  const needsSync =
+    [...needMajority, ...needRejoin].some(({ stage }) => stage.validates) || plan.yaml.includes('barrier_sync')
   const key = needsSync ? 'distributed.barrier_sync' : 'barrier'
   const settings = [
-    ...(strict.length > 0 ? [`--set ${key}.type=majority`] : []),
-    ...(hasty.length > 0 ? [`--set ${key}.rejoin=${durationText(rejoinFor(pauseMs))}`] : []),
+    ...(needMajority.length > 0 ? [`--set ${key}.type=majority`] : []),
+    ...(needRejoin.length > 0 ? [`--set ${key}.rejoin=${durationText(rejoinFor(pauseMs))}`] : []),
   ]
   const flags = [...settings, ...(mustReturn && backAfter === null ? [`--back-after ${durationText(pauseMs)}`] : [])]
 
-  const own = settings.length > 0 ? " (a stage's own barrier overrides them)" : ''
+  const caveat = settings.length > 0 ? " (a stage's own barrier overrides them)" : ''
   return [
     ...(agents < needed ? [`use ${needed} or more agents`] : []),
-    ...(flags.length > 0 ? [`add these flags${own}:\n  ${flags.join(' ')}`] : []),
+    ...(flags.length > 0 ? [`add these flags${caveat}:\n  ${flags.join(' ')}`] : []),
   ].join(', and ')
 }
 
@@ -173,8 +177,8 @@ function noteOnReturn(
     return '--back-after is not shorter than rejoin, so the others may continue without the agent'
   }
 
-  const isLater = plan.stages.slice(first.stage.position).some(({ spec }) => spec.barrier.rejoinMs !== undefined)
-  const what = isLater ? "the others won't wait for the agent" : "the agent can't take part again"
+  const hasLaterRejoin = plan.stages.slice(first.stage.position).some(({ spec }) => spec.barrier.rejoinMs !== undefined)
+  const what = hasLaterRejoin ? "the others won't wait for the agent" : "the agent can't take part again"
   const advice = adviceOn(points, plan, agents, backAfter)
   return `--back-after: the plan has no rejoin at that barrier, so ${what}. To wait for it, ${advice}`
 }

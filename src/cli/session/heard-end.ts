@@ -1,4 +1,11 @@
-/** Turns the end of a session into the outcome of its run, as far as the agents have told it. */
+/**
+ * Turns the end of a session into the outcome of its run, as far as the agents have told it. The exit code comes from the kind of end:
+ * - The agents have refused the plan: 1, or 4 if they were busy. A refused resume may have its own code, which goes before all of these.
+ * - The plan has finished: the code of its verdict or status (`exitOf`), such as 8 for lost data. With `--detach`, it was accepted: 0.
+ * - No agent has told the end: 6 if the plan may go on or may have finished, 4 if it was never accepted, and otherwise 3 or 8.
+ *
+ * If the user has asked for an abort, 130 then replaces every code but 0 and 8. A user who quits before the end gets 130, or 8.
+ */
 
 import { planAheadMs } from '../../agent/control/clock-watch.ts'
 import type { FollowEnd } from '../../agent/control/follow.ts'
@@ -8,7 +15,7 @@ import { withEnd } from '../../agent/control/progress.ts'
 import { describeEnding, type Ending, firstOf, someOf } from '../../barrier/mod.ts'
 import { exitAfterSignal, exitOf } from '../../criteria/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
+import { EXIT_DATA_LOST, EXIT_OF_STATUS, EXIT_UNAVAILABLE } from '../../shared/exit-codes.ts'
 import { atMost, untilAborted } from '../../shared/system/at-most.ts'
 import type { HeardResults } from './heard-results.ts'
 import { explainRejection } from './missing-agents.ts'
@@ -41,28 +48,29 @@ export interface Followed {
 export async function outcomeAfterEnd(followed: Followed, end: FollowEnd): Promise<Heard> {
   const { options, results, submission, abortPlan } = followed
   const decisions = results.decisions.map(({ decision }) => decision)
-  const asking = untilWritten(options.mesh, submission, end.kind === 'lost' ? [] : decisions)
+  const membersWriting = untilWritten(options.mesh, submission, end.kind === 'lost' ? [] : decisions)
 
-  const heard = await outcomeOf(followed, end)
-  const { summary, exit } = heard
-  const hasTimes = summary?.mayStillWork?.some(({ until }) => until !== null) === true
-  const aheadMs = hasTimes ? await planAheadMs(options.mesh, summary) : null
+  const outcome = await outcomeOf(followed, end)
+  const { summary, exit } = outcome
+  // The summary may say until when an agent can still work. That time is on the plan's clock, and the last screen shows it on ours.
+  const needsClockOffset = summary?.mayStillWork?.some(({ until }) => until !== null) === true
+  const aheadMs = needsClockOffset ? await planAheadMs(options.mesh, summary) : null
 
-  const told = await untilAborted(options.stop.atOnce, asking)
-  const { writtenBy = [], left = [] } = told === 'late' ? {} : told
+  const confirmations = await untilAborted(options.stop.atOnce, membersWriting)
+  const { writtenBy = [], left: locks = [] } = confirmations === 'late' ? {} : confirmations
   return {
-    ...heard,
+    ...outcome,
     exit: abortPlan.aborted && exit !== 0 ? exitAfterSignal(exit) : exit,
     planAheadMs: aheadMs,
     ...(results.unwritten && { unwritten: { ...results.unwritten, writtenBy } }),
-    ...(left.length > 0 && { locks: left }),
+    ...(locks.length > 0 && { locks }),
   }
 }
 
 async function outcomeOf(followed: Followed, end: FollowEnd): Promise<Heard> {
   const soFar = factsSoFar(followed)
   const refused = { ...soFar, is: 'refused', status: 'rejected' } as const
-  const { refusal, lacksObjects, exit = 1 } = followed.results.resumeCheck
+  const { refusal, lacksObjects, exit = EXIT_OF_STATUS.aborted } = followed.results.resumeCheck
   if (refusal !== null) return { ...refused, reason: refusal, exit, lacksObjects }
 
   switch (end.kind) {
@@ -74,6 +82,7 @@ async function outcomeOf(followed: Followed, end: FollowEnd): Promise<Heard> {
       throw new PacelineError(end.code, end.message, { exitCode: end.exit })
     case 'finished':
       return await finishedOutcome(followed, end)
+    // The session has lost contact with the plan before its end.
     case 'lost':
       return await unheardOutcome(followed, end.silent)
   }
@@ -104,39 +113,47 @@ async function finishedOutcome(followed: Followed, end: Extract<FollowEnd, { kin
   }
 }
 
-/**
- * Returns the outcome of a plan whose end no agent has told. `silent`: the agents that aren't known to have ended. It only offers
- * `--attach` if an agent can still run.
- */
-async function unheardOutcome(followed: Followed, silent: readonly string[]): Promise<Heard> {
-  const { options, display, abortPlan } = followed
-  // Children end with their command, whether they answer or not.
-  if (areAllChildren(options)) {
-    if (!abortPlan.aborted) return await lostOutcome(followed, { code: 'peers_lost' })
-    const { unilateral } = display.view
-    return await finishedOutcome(followed, {
-      kind: 'finished',
-      status: 'aborted',
-      ending: abortPlan.reason,
-      unilateral,
-    })
-  }
+/** Says what has become of a plan whose end no agent has told. `silent`: the agents that don't answer, and aren't known to have ended. */
+function fateOf({ options, display, abortPlan, planNumber }: Followed, silent: readonly string[]) {
+  // Children, the local agents of this command, end with it, whether they answer or not.
+  if (areAllChildren(options)) return abortPlan.aborted ? 'aborted_by_user' : 'agents_gone'
 
-  const isAccepted = followed.planNumber !== 0 || options.attachedTo !== null
-  const mayGoOn = (reason: string): Heard => ({ ...factsSoFar(followed), ...OUT_OF_REACH, reason })
-  if (silent.length > 0) {
-    if (!isAccepted) return await lostOutcome(followed, { code: 'peers_silent', ...firstOf(silent) })
+  const isAccepted = planNumber !== 0 || options.attachedTo !== null
+  if (silent.length > 0) return isAccepted ? 'may_still_run' : 'never_answered'
 
-    const attach = `"paceline submit --attach --run-id ${options.runId}" fetches its results`
-    return mayGoOn(`no connection to ${someOf(silent)}; the plan may still be running. ${attach}`)
-  }
-
-  // Nodes with `--once` only wait a minute for a submitter that is cut off. Hosts have been asked how theirs have ended.
-  if (isAccepted && display.isOutOfReach && options.peers.are !== 'on_hosts') return mayGoOn(ENDED_MEANWHILE)
-  return await lostOutcome(followed, { code: 'peers_lost' })
+  // Nodes with `--once` only wait a minute for a submitter that is cut off. Hosts have been asked how their agents have ended.
+  const wasCutOff = isAccepted && display.isOutOfReach && options.peers.are !== 'on_hosts'
+  return wasCutOff ? 'may_have_finished' : 'agents_gone'
 }
 
-async function lostOutcome(followed: Followed, ending: Ending): Promise<Heard> {
+/** Returns the outcome of a plan whose end no agent has told. */
+async function unheardOutcome(followed: Followed, silent: readonly string[]): Promise<Heard> {
+  const { options, display, abortPlan } = followed
+  switch (fateOf(followed, silent)) {
+    case 'aborted_by_user': {
+      const { unilateral } = display.view
+      const end = { kind: 'finished', status: 'aborted', ending: abortPlan.reason, unilateral } as const
+      return await finishedOutcome(followed, end)
+    }
+    case 'agents_gone':
+      return await endWithoutAgents(followed, { code: 'peers_lost' })
+    case 'never_answered':
+      return await endWithoutAgents(followed, { code: 'peers_silent', ...firstOf(silent) })
+    case 'may_have_finished':
+      return { ...factsSoFar(followed), ...OUT_OF_REACH, reason: ENDED_MEANWHILE }
+    case 'may_still_run': {
+      const attach = `"paceline submit --attach --run-id ${options.runId}" fetches its results`
+      const reason = `no connection to ${someOf(silent)}; the plan may still be running. ${attach}`
+      return { ...factsSoFar(followed), ...OUT_OF_REACH, reason }
+    }
+  }
+}
+
+/**
+ * Ends a plan that no agent carries on, and returns its outcome. The results get the status `quorum_lost`, as the agents would have written
+ * it. The outcome gets `lost`, which says that this command has lost contact with the plan.
+ */
+async function endWithoutAgents(followed: Followed, ending: Ending): Promise<Heard> {
   const soFar = factsSoFar(followed)
   const stopped = followed.followedPeers.stopped()
   const summary = await followed.results.finish({
@@ -145,15 +162,15 @@ async function lostOutcome(followed: Followed, ending: Ending): Promise<Heard> {
     unilateral: soFar.unilateral,
     stopped,
   })
-  const exit = soFar.plan === 0 ? 4 : exitOf('quorum_lost', summary?.verdict ?? 'unfinished')
+  const exit = soFar.plan === 0 ? EXIT_UNAVAILABLE : exitOf('quorum_lost', summary?.verdict ?? 'unfinished')
   return { ...soFar, is: 'ended', status: 'lost', reason: describeEnding(ending), exit, summary }
 }
 
-/** Returns the end of a plan whose hosts have ended the wait, because all agents have `ended` or are `unreachable`. */
+/** Returns the end of a plan after the launcher has found on the hosts that all agents have `ended`, or are `unreachable`. */
 export function endAfterSilence({ options, display, results }: Followed, how: 'ended' | 'unreachable'): FollowEnd {
   if (how === 'unreachable') return { kind: 'lost', silent: options.names ?? ['the agents'] }
 
-  // Agents that have completed the plan alone are idle, perhaps before this command has read their last words.
+  // Agents that have completed the plan alone may be idle before this command has read their message about its end.
   const { sequence, stages, unilateral } = display.view
   const isComplete = results.decisions.at(-1)?.decision.kind === 'release' && sequence > stages.length
   return isComplete ? { kind: 'finished', status: 'completed', ending: null, unilateral } : { kind: 'lost', silent: [] }
@@ -162,17 +179,17 @@ export function endAfterSilence({ options, display, results }: Followed, how: 'e
 /** Returns the outcome of a command that doesn't wait for its plan. Data that the plan has lost so far still decides the exit code. */
 export async function outcomeAfterQuit(followed: Followed, { by }: Stopped): Promise<Heard> {
   const { options, display, results, followedPeers, abortPlan } = followed
-  // A folder without its first decision belongs to no plan, so the whole results would never replace it.
+  // The first decision must reach the folder. Without it, results that are fetched later couldn't find this folder to replace it.
   await atMost(QUIT_WRITES_MS, results.flush(), options.stop.atOnce)
 
-  // The command ends its own local agents. One that only watches has asked for no abort.
+  // Only an abort needs confirmations, and not from local agents, which end with the command.
   const unconfirmed =
     abortPlan.aborted && !areAllChildren(options) ? stillAtWork(display.view, results, followedPeers) : []
   const mayStillWork = unconfirmed.map((agent) => ({ agent, until: null }))
   const quit = { ...quitBy(by), plan: followed.planNumber, results: factsSoFar(followed).results, mayStillWork }
-  const heard: Heard = options.attachedTo === null ? quit : { ...quit, is: 'goes_on', isDetached: true }
+  const outcome: Heard = options.attachedTo === null ? quit : { ...quit, is: 'goes_on', isDetached: true }
 
   const summary = results.summaryInMemory({ status: 'aborted', ending: stopRequest(by), unilateral: false })
-  if (summary?.verdict !== 'data_lost') return heard
-  return withAddition({ ...heard, exit: EXIT_DATA_LOST }, 'The plan had found lost data by then')
+  if (summary?.verdict !== 'data_lost') return outcome
+  return withAddition({ ...outcome, exit: EXIT_DATA_LOST }, 'The plan had found lost data by then')
 }

@@ -32,8 +32,11 @@ import type { SessionOptions } from './session-options.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
 /**
- * Keeps the decisions and the editions in memory, and queues a write for each decision. The first write creates the folder, and `finish`
- * completes it. A write that fails costs no results, because the next decision tries again.
+ * Keeps the decisions and the editions (the agents' results so far) in memory, and queues a write for each decision. The first write
+ * creates the folder, and `finish` completes it. A write that fails costs no results, because the next decision tries again.
+ *
+ * A sync of the folder can disturb a load on the same disk. So a write waits until the next stage has begun, and a plan that `holdsSyncs`
+ * gets a `DeferredFolder`, which keeps the decisions in memory until `#writeDeferred`.
  */
 export class HeardResults {
   /** The agents' results so far, of the stages that no decision has ended. */
@@ -43,13 +46,14 @@ export class HeardResults {
   readonly #warn: (line: string) => void
   readonly #recorder = new Recorder<OpenFolder>((_, error) => this.#noteUnwritten(error))
   /** Fires when no stage will start any more. From then on, no write waits for a quiet moment. */
-  readonly #over = new AbortController()
+  readonly #stagesOver = new AbortController()
   #decisions: Decided[] = []
-  /** Null until the plan has started. */
-  #init: ResultsInit | null = null
+  /** The start decision, with all else that is needed to create the folder. Null until the plan has started. */
+  #started: ResultsInit | null = null
   #unwritten: Unwritten | null = null
   /** True once `finish` makes its last try. The last screen tells if that fails, so it needs no warning. */
   #isFinishing = false
+
   /** `warn` gets a line when the folder can't be written for the first time. */
   constructor(options: SessionOptions, warn: (line: string) => void) {
     this.#options = options
@@ -73,7 +77,7 @@ export class HeardResults {
 
   /** Whether no stage will start any more. */
   get isOver(): boolean {
-    return this.#over.signal.aborted
+    return this.#stagesOver.signal.aborted
   }
 
   /** Takes a document that isn't a decision, if the results need it. */
@@ -108,8 +112,8 @@ export class HeardResults {
     const { decision } = decided
     this.#decisions.push(decided)
     if (decision.kind === 'start')
-      this.#init = { out, runId, start: decision, outline: describedOutline(plan, decision.members) }
-    if (decision.kind === 'abort' || decision.sequence >= plan.stages.length) this.#over.abort()
+      this.#started = { out, runId, start: decision, outline: describedOutline(plan, decision.members) }
+    if (decision.kind === 'abort' || decision.sequence >= plan.stages.length) this.#stagesOver.abort()
 
     const quietMoment = this.#untilQuietMoment(decision.sequence + 1)
     this.#recorder.writeDecision(decision.sequence, async (folder) => {
@@ -121,13 +125,14 @@ export class HeardResults {
 
   /** Waits until a write can't disturb agents on this host that are starting the iteration `next`. */
   async #untilQuietMoment(next: number): Promise<void> {
-    // Such a folder only syncs its first files, and that must be over before the first load.
-    if (this.#init !== null && holdsSyncs(this.#init.start.spec)) return
+    // A deferred folder only syncs its first files. That must be over before the first load, so it doesn't wait.
+    if (this.#started !== null && holdsSyncs(this.#started.start.spec)) return
 
-    const { signal } = this.#over
+    const { signal } = this.#stagesOver
     await sleep(barrierLimits.startLeadMaxMs, undefined, { signal }).catch(() => {})
 
-    // One sync can take most of a peak's step. Elsewhere it matters more that a killed command leaves a whole folder.
+    // The steps that search for a peak are so short that one sync can take most of a step, so the write also waits for an idle disk.
+    // In other stages it matters more that a killed command leaves a whole folder.
     const { stages } = this.#options.plan.outline
     const stage = stages.find(({ iterations }) => iterations.some(({ sequence }) => sequence === next))
     if (this.dir !== null && stage?.isPeak === true) await untilAborted(signal, untilDiskIsQuiet(this.dir))
@@ -135,12 +140,14 @@ export class HeardResults {
 
   /** Creates the folder with all decisions up to `sequence`, also after an earlier attempt has failed. */
   async #openFolder(sequence: number): Promise<void> {
-    const init = this.#init
-    if (init === null) return
+    const started = this.#started
+    if (started === null) return
 
     const decisions = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
-    const { spec } = init.start
-    const folder = await this.#recorder.use(() => (holdsSyncs(spec) ? DeferredFolder.open(init) : openResults(init)))
+    const { spec } = started.start
+    const folder = await this.#recorder.use(() =>
+      holdsSyncs(spec) ? DeferredFolder.open(started) : openResults(started),
+    )
     this.#recorder.keepEditions(folder.dir, this.editions, spec)
 
     const errors: unknown[] = []
@@ -152,29 +159,29 @@ export class HeardResults {
   rewind(sequence: number): void {
     this.#decisions = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
     this.editions.forgetAfter(sequence)
-    if (this.#decisions.length === 0) this.#init = null
+    if (this.#decisions.length === 0) this.#started = null
 
-    const init = this.#init
-    if (init === null) return
+    const started = this.#started
+    if (started === null) return
     const kept = [...this.#decisions]
     this.#writeDeferred()
     this.#recorder.write('the results', async (folder) => {
       if (folder === null) return
       await this.#recorder.use(async () => {
         await folder.saveHeard()
-        return await rewindResults(folder.dir, init, kept)
+        return await rewindResults(folder.dir, started, kept)
       })
     })
   }
 
-  /** A plan that holds syncs keeps its decisions in memory while stages run. This writes them. */
+  /** Queues the write of the decisions that a deferred folder has kept in memory. */
   #writeDeferred(): void {
     this.#recorder.write('the results', (folder) => folder instanceof DeferredFolder && folder.catchUp())
   }
 
   /** Call it when no stage will start any more. Resolves when all that was heard is written, or has failed. */
   async flush(): Promise<void> {
-    this.#over.abort()
+    this.#stagesOver.abort()
     this.#writeDeferred()
     await this.#recorder.written
   }
@@ -208,9 +215,9 @@ export class HeardResults {
 
   /** Returns the summary that the folder would get. Null if the plan never started. */
   summaryInMemory(end: PlanEnd): RunSummary | null {
-    if (this.#init === null) return null
+    if (this.#started === null) return null
 
-    const results = new ResultsSoFar(this.#init.runId, this.#init.start, this.#init.outline)
+    const results = new ResultsSoFar(this.#started.runId, this.#started.start, this.#started.outline)
     for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
     for (const report of this.#undelivered()) results.addUndelivered(report)
     return results.summary(end)
@@ -218,9 +225,9 @@ export class HeardResults {
 
   /** Returns what the last screen needs of the plan's decisions, and no summary has. */
   aboutPlan(): Pick<Heard, 'planId' | 'isGenerated' | 'failedOutput'> {
-    if (this.#init === null) return {}
+    if (this.#started === null) return {}
 
-    const { start, outline } = this.#init
+    const { start, outline } = this.#started
     const decided = this.#decisions.flatMap(({ decision }) => (decision.kind === 'start' ? [] : decision.reports))
     return {
       planId: start.plan.uid,
@@ -231,7 +238,7 @@ export class HeardResults {
 
   /** Returns the newest edition of each report that no decision contains. */
   #undelivered(): StageReport[] {
-    return this.#init === null ? [] : this.editions.reports(this.#init.start)
+    return this.#started === null ? [] : this.editions.reports(this.#started.start)
   }
 
   /** The user is warned once. If the last try fails too, the last screen says so. */
@@ -242,7 +249,7 @@ export class HeardResults {
   }
 
   [Symbol.dispose](): void {
-    this.#over.abort()
+    this.#stagesOver.abort()
     void this.#recorder.closeEditions()
   }
 }

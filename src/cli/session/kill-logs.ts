@@ -29,18 +29,13 @@ export interface KillLogs extends LogComparison {
   readonly kills: readonly Killed[]
 }
 
-/**
- * Returns a function that gives the next path for a decision log of an agent's processes in the result folder `dir`: decisions.1.jsonl,
- * decisions.2.jsonl, and so on.
- */
+/** Returns a function that gives the path of the agent's next decision log in `dir`: decisions.1.jsonl, decisions.2.jsonl, and so on. */
 export function placesOfDecisions(dir: string, agent: string): () => string {
   let count = 0
   return () => path.join(dir, agentFolder(agent), `decisions.${++count}.jsonl`)
 }
 
-/**
- * Reads the agents' logs in a result folder. Returns the kills of `--kill` with their times, and whether the decision logs agree.
- */
+/** Reads the agents' logs in a result folder. Returns the kills of `--kill` with their times, and whether the decision logs agree. */
 export async function readKillLogs(dir: string, agents: readonly string[]): Promise<KillLogs> {
   const processes: ProcessLog[] = []
   const decisionLogs = [{ owner: OF_COMMAND, files: [path.join(dir, 'decisions.jsonl')] }]
@@ -68,12 +63,12 @@ export async function readLogsBeside(dir: string): Promise<KillLogs | undefined>
   const [out, own] = [path.dirname(dir), path.basename(dir)]
   const logIn = (name: string): string => path.join(out, name, 'decisions.jsonl')
   const runOf = (name: string): string | undefined => FOLDER_NAME.exec(name)?.[1]
-  const start = await startIn(logIn(own))
+  const start = await startIdIn(logIn(own))
 
   const others: string[] = []
   for (const name of await foldersIn(out)) {
     if (name === own || runOf(name) !== runOf(own)) continue
-    if (start !== undefined && (await startIn(logIn(name))) === start) others.push(name)
+    if (start !== undefined && (await startIdIn(logIn(name))) === start) others.push(name)
   }
   if (others.length < 2) return undefined
 
@@ -85,7 +80,7 @@ export async function readLogsBeside(dir: string): Promise<KillLogs | undefined>
 const startSchema = z.object({ id: z.string() })
 
 /** Returns the ID of the first decision in a log. Undefined if it can't be read. */
-async function startIn(file: string): Promise<string | undefined> {
+async function startIdIn(file: string): Promise<string | undefined> {
   const stream = createReadStream(file)
   try {
     for await (const line of createInterface({ input: stream })) return startSchema.parse(jsonIn(line)).id
@@ -109,9 +104,9 @@ type LogLine = z.output<typeof logLine>
 interface ProcessLog {
   readonly agent: string
   startedAt: number
-  /** By sequence, for the stages that it has begun with all others: the clock of the leader who started the stage, minus its own. */
+  /** By sequence, for the stages that it began with all others: what to add to its times to get those of that stage's leader, ms. */
   readonly offsets: Map<number, number>
-  /** By sequence. */
+  /** By sequence: when it learned the decision of that barrier. */
   readonly decidedAt: Map<number, number>
   /** When it became the leader. */
   readonly electedAt: number[]
@@ -120,6 +115,7 @@ interface ProcessLog {
   death?: Pick<Killed, 'sequence' | 'stage' | 'wasLeader'> & { readonly time: number }
 }
 
+/** Picks the lines of a log that are worth parsing. `node.listening` gives the start of the process, and a `node.warning` its kill. */
 const WANTED =
   /"event":"(node\.(warning|listening)|barrier\.(waiting|released|aborted)|leader\.elected|stage\.started|agent\.returned)"/
 
@@ -135,19 +131,20 @@ async function readProcessLog(agent: string, file: string): Promise<ProcessLog> 
     electedAt: [],
   }
 
-  let leads = false
+  let isLeader = false
+  // A process is killed at the barrier at which it has waited last.
   let waiting: LogLine | undefined
   for (const line of lines) {
     const { event, time, sequence = 0 } = line
-    if (event === 'leader.elected') leads = line.leader === agent
-    if (event === 'leader.elected' && leads) log.electedAt.push(time)
+    if (event === 'leader.elected') isLeader = line.leader === agent
+    if (event === 'leader.elected' && isLeader) log.electedAt.push(time)
     if (event === 'barrier.released' || event === 'barrier.aborted') log.decidedAt.set(sequence, time)
-    // A new process first logs the returns of those before it.
+    // A new process also logs the returns of the agent's earlier processes, so its own is the last.
     if (event === 'agent.returned' && line.name === agent) log.admittedIn = sequence
     if (event === 'stage.started' && sequence !== log.admittedIn) log.offsets.set(sequence, line.offsetMs ?? 0)
     if (event === 'barrier.waiting') waiting = line
     if (line.code === 'KILLED' && waiting?.sequence !== undefined) {
-      log.death = { time, sequence: waiting.sequence, stage: waiting.stage ?? '', wasLeader: leads }
+      log.death = { time, sequence: waiting.sequence, stage: waiting.stage ?? '', wasLeader: isLeader }
     }
   }
   return log
@@ -159,21 +156,21 @@ function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog
   const { time, sequence, stage, wasLeader } = death
   const diedAt = time + (offsets.get(sequence) ?? 0)
 
-  // Only these have compared their clocks with that of the same leader.
-  const witnesses = all.filter((log) => log.agent !== agent && log.offsets.has(sequence))
+  // Only processes that began the same stage have an offset to the same leader's clock.
+  const survivors = all.filter((log) => log.agent !== agent && log.offsets.has(sequence))
   const sinceDeath = (log: ProcessLog, at: number) => ({
     by: log.agent,
     ms: at + (log.offsets.get(sequence) ?? 0) - diedAt,
   })
-  const elections = witnesses.flatMap((log) => log.electedAt.map((at) => sinceDeath(log, at)))
-  const decisions = witnesses.flatMap((log) => {
+  const elections = survivors.flatMap((log) => log.electedAt.map((at) => sinceDeath(log, at)))
+  const decidedAfterMs = survivors.flatMap((log) => {
     const at = log.decidedAt.get(sequence)
     return at === undefined ? [] : sinceDeath(log, at).ms
   })
   const elected = wasLeader ? elections.sort((a, b) => a.ms - b.ms).find(({ ms }) => ms > 0) : undefined
 
-  const later = all.filter((log) => log.agent === agent && log.startedAt > time)
-  const admissions = later.flatMap(({ admittedIn }) => admittedIn ?? [])
+  const restarts = all.filter((log) => log.agent === agent && log.startedAt > time)
+  const admissions = restarts.flatMap(({ admittedIn }) => admittedIn ?? [])
   return {
     agent,
     sequence,
@@ -181,7 +178,7 @@ function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog
     wasLeader,
     successor: elected?.by ?? null,
     takeoverMs: elected?.ms ?? null,
-    barrierMs: decisions.length === 0 ? null : Math.max(0, Math.min(...decisions)),
-    ...(later.length > 0 && { returnedAt: admissions.length === 0 ? null : Math.min(...admissions) }),
+    barrierMs: decidedAfterMs.length === 0 ? null : Math.max(0, Math.min(...decidedAfterMs)),
+    ...(restarts.length > 0 && { returnedAt: admissions.length === 0 ? null : Math.min(...admissions) }),
   }
 }

@@ -34,7 +34,7 @@ export interface LastLines {
 type Ended = Pick<Outcome, 'is' | 'status' | 'reason' | 'ending' | 'exit' | 'summary' | 'additions'>
 
 /** For the ends of the command, which aren't ends of the plan. */
-const OWN_ENDS = {
+const ENDS_OF_COMMAND = {
   rejected: 'The plan was rejected',
   lost: 'This command lost the plan',
   interrupted: 'This command was interrupted',
@@ -51,30 +51,34 @@ export function lastLinesOf(
   advice: readonly string[],
   save?: SavePlan,
 ): LastLines {
-  const ofPlan = endOfPlan(end, command)
-  const unwritten = endOfFolder(end)
-  const { cause = '', step = '' } = ofPlan ?? unwritten ?? {}
+  // The plan's failure is the cause. A result folder that couldn't be written is the cause otherwise, or else an aside.
+  const planFailure = endOfPlan(end, command)
+  const folderFailure = endOfFolder(end)
+  const { cause = '', step = '' } = planFailure ?? folderFailure ?? {}
+  const hasBoth = planFailure !== null && folderFailure !== null
   const fix = printable(step)
-  const ofHosts = [...(end.aftermath?.steps ?? []), ...describeCopies(end, runId, command)]
+  const stepsOnHosts = [...(end.aftermath?.steps ?? []), ...describeCopies(end, runId, command)]
 
-  // The screen has one next step. A resume also stops the agents that are left, fetches their files, and needs the test data.
+  // The screen has one next step. If that is a resume, the steps on the hosts and the cleanup become asides: a resume stops the agents
+  // that are left, fetches their files, and needs the test data.
   const resume = describeResuming(end, runId, command)
+  const offersResume = resume.length > 0
   const leftovers = describeLeftovers(end, runId, command, save)
-  const staysForResume = resume.length > 0 && leftovers.length > 0
-  const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
+  const staysForResume = offersResume && leftovers.length > 0
+  const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(offersResume ? resume : stepsOnHosts)]
   const asides = [
     ...(end.details?.failedOutput ?? []),
-    ...(ofPlan !== null && unwritten !== null ? [printable(`${unwritten.cause} ${unwritten.step}`)] : []),
+    ...(hasBoth ? [printable(`${folderFailure.cause} ${folderFailure.step}`)] : []),
     ...describeUnconfirmed(end.details?.unconfirmed ?? [], Date.now()),
-    ...(resume.length > 0 ? [...ofHosts, ...leftovers] : []),
+    ...(offersResume ? [...stepsOnHosts, ...leftovers] : []),
   ]
 
-  const hasOnlyStopped =
-    ofPlan?.isInterruption === true && steps.length === 0 && !('attach' in command && command.attach)
+  const isAttached = 'attach' in command && command.attach
+  const canOnlyStartOver = planFailure?.isInterruption === true && steps.length === 0 && !isAttached
   return {
     asides,
     cause: printable(cause),
-    step: hasOnlyStopped ? [START_OVER] : joinedToFix(fix, steps),
+    step: canOnlyStartOver ? [START_OVER] : joinedToFix(fix, steps),
     data: describeData(end, [
       ...(staysForResume ? [DATA_STAYS] : leftovers),
       ...describeLeftFiles(end, runId, command, leftovers.length > 0),
@@ -83,13 +87,13 @@ export function lastLinesOf(
   }
 }
 
-/** The fix shares its line with the sentence that introduces a command. */
+/** Joins the fix, which is the first of the `steps`, with the next sentence if that one introduces a command. */
 function joinedToFix(fix: string, steps: readonly string[]): readonly string[] {
   const [, next, ...rest] = steps
   return fix !== '' && next?.endsWith(':') ? [`${fix} ${next}`, ...rest] : steps
 }
 
-/** Null if the plan completed, or was only accepted. */
+/** Returns why the plan didn't complete, and what to do about it. Null if it completed, or was only accepted. */
 function endOfPlan(end: Outcome, command: Started): PlanEndText | null {
   const { summary, additions = [], source } = end
   if (summary === null || end.is === 'goes_on') {
@@ -97,6 +101,7 @@ function endOfPlan(end: Outcome, command: Started): PlanEndText | null {
     return cause === '' ? null : { cause: `${cause}.`, step: '' }
   }
 
+  // The advice on refused credentials may name where the keys come from, unless several tenants each have their own.
   const hasOneIdentity = source === undefined || tenantsOf(source).length < 2
   const keys =
     'envFile' in command && hasOneIdentity ? { file: command.envFile && shortPath(command.envFile) } : undefined
@@ -109,7 +114,8 @@ export function whyOf({ is, status, reason, ending = null, summary, additions = 
   const withAdditions = (text: string): string => [text, ...additions].join('. ')
   if (summary !== null && is !== 'goes_on') return withAdditions(describeEnd(summary))
   if (status === 'interrupted' && ending !== null) return withAdditions(describeStop(ending))
-  if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
+  if (status === 'rejected' || status === 'lost' || status === 'interrupted')
+    return `${ENDS_OF_COMMAND[status]}: ${reason}`
   if (status === 'accepted') return ''
   return withAdditions(
     describeEnd({ status, ending, stages: [], notReached: [] }) || 'The plan completed, but no results arrived',
@@ -126,7 +132,8 @@ function endOfFolder({ unwritten }: Outcome): PlanEndText | null {
 
 /** Says where the results are if `submit` couldn't write them. The agents of `run` end with it, and their launcher names what they have kept. */
 function describeCopies({ unwritten, summary }: Outcome, runId: string, command: Started): string[] {
-  if (unwritten === undefined || !('peer' in command)) return []
+  const isSubmit = 'peer' in command
+  if (unwritten === undefined || !isSubmit) return []
 
   const { writtenBy = [] } = unwritten
   const isOfAll = summary?.agents.every((name) => writtenBy.includes(name)) === true
@@ -140,16 +147,16 @@ function describeCopies({ unwritten, summary }: Outcome, runId: string, command:
   ]
 }
 
-/** What a good run has left, it has announced. So only a bad one says that nothing is left. */
+/** Says what has become of the test data. Only a bad run says that nothing is left, because a good run has done what it announced. */
 function describeData(end: Outcome, leftovers: readonly string[]): string[] {
   const left = [...(end.aftermath?.data ?? []), ...leftovers]
   const isGood = end.status === 'completed' && VERDICTS[verdictOfEnd(end)].exit === 0
   if (left.length > 0 || isGood || end.is === 'goes_on') return [...describeDeleted(end), ...left]
 
   if (hasOnlyValidated(end)) return ['Nothing was written.']
-  const isToldByPlan = end.commandHandlesData !== true
-  if (end.aftermath?.isRemoved || (isToldByPlan && hasCleanedLast(end))) return ['The test data was removed.']
-  return isToldByPlan && keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
+  const planHandlesData = end.commandHandlesData !== true
+  if (end.aftermath?.isRemoved || (planHandlesData && hasCleanedLast(end))) return ['The test data was removed.']
+  return planHandlesData && keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
 }
 
 /** A validation removes its own probes. */
@@ -185,7 +192,7 @@ function hasCleanedLast({ summary, source }: Outcome): boolean {
 export function verdictOfEnd({ is, status, exit, summary }: Ended): Verdict {
   if (exit === EXIT_DATA_LOST) return 'data_lost'
   if (is === 'goes_on') return 'unfinished'
-  const isOpen = exit === EXIT_INTERRUPTED || exit === EXIT_OUT_OF_REACH || status === 'aborted'
-  if (summary === null) return isOpen || status === 'completed' ? 'unfinished' : 'failed'
+  const wasCutShort = exit === EXIT_INTERRUPTED || exit === EXIT_OUT_OF_REACH || status === 'aborted'
+  if (summary === null) return wasCutShort || status === 'completed' ? 'unfinished' : 'failed'
   return summary.verdict
 }

@@ -1,4 +1,4 @@
-/** Gives a deletion what only result folders know: names, mounts, hosts, and whether the run exists or is still running. */
+/** Writes into a deletion's plan what only result folders know: names, mounts, hosts, and whether the run exists or is still running. */
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -10,13 +10,10 @@ import { planAsItRan, safeName } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { shellWord } from '../../shared/width.ts'
-import type { Topic } from '../../work/channel/topic.ts'
-import { isLayout } from '../../work/kinds/fio/effects.ts'
-import { endsByFolder } from '../../work/kinds/fio/ends.ts'
-import { fileEndsTopic, hasGap, isTold, newFilesTopic } from '../../work/kinds/fio/topic.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
 import { OUT_DEFAULT } from '../arguments/common-flags.ts'
 import { say } from '../terminal/say.ts'
+import { createdNamesOf } from './created-names.ts'
 import {
   type EarlierRun,
   FOLDER_NAME,
@@ -29,11 +26,8 @@ import {
   runsIn,
   usesOwnDisks,
 } from './earlier-runs.ts'
-import { foldersOf, leavesOf } from './own-data.ts'
 import { isStillWritten } from './resume/former-agents.ts'
 import { hasWorked } from './resume/resumed-run.ts'
-
-const NO_NAMES: LeftBehind = { folders: [], files: [] }
 
 type Facts = Partial<LeftBehind>
 
@@ -60,22 +54,29 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
 
   // The plan of an earlier cleanup has its facts already.
   const hasFacts = /\bleft_behind:/.test(plan.yaml)
+  // These two keep what was found out before an error.
   let { yaml } = plan
   let facts: Facts = hasFacts ? {} : { lacksNames: true }
   try {
     const isCopy = isInResults(file)
-    const ofFile = isCopy ? await runIn(path.dirname(file), run) : null
-    const attempts = ofFile === null ? await runsIn(out, run) : [ofFile]
+    const runOfCopy = isCopy ? await runIn(path.dirname(file), run) : null
+    const attempts = runOfCopy === null ? await runsIn(out, run) : [runOfCopy]
     await refuseRunning(attempts, plan, isCopy ? [out, parent] : [out])
 
-    const worked = attempts.find((one) => hasWorked(one.plan, one.summary))
-    // Steps over the size have their sizes in the names of their folders.
-    if (worked !== undefined) yaml = await planAsItRan(yaml, worked.summary)
+    const lastThatWorked = attempts.find((one) => hasWorked(one.plan, one.summary))
+    // Steps over the size have their sizes in the names of their folders, so the cleanup needs the steps that were run.
+    if (lastThatWorked !== undefined) yaml = await planAsItRan(yaml, lastThatWorked.summary)
 
-    if (ofFile !== null) facts = { ...createdNamesOf(ofFile), lacksNames: false, ...hostFactsOf(ofFile, flags) }
-    else if (!hasFacts && worked !== undefined) {
-      facts = { ...facts, ...hostFactsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
-    } else if (!hasFacts && attempts.length === 0) facts = { ...facts, otherRuns: await runIdsIn(out) }
+    if (runOfCopy !== null) {
+      // The user has named the run's own result folder, which knows all.
+      facts = { ...createdNamesOf(runOfCopy), lacksNames: false, ...hostFactsOf(runOfCopy, flags) }
+    } else if (!hasFacts && lastThatWorked !== undefined) {
+      // A folder in `out` knows the hosts, but its plan may differ from this one.
+      facts = { ...facts, ...hostFactsOf(lastThatWorked, flags), ...(await otherPlanOf(lastThatWorked, plan, out)) }
+    } else if (!hasFacts && attempts.length === 0) {
+      // No folder has this ID, so it may be mistyped.
+      facts = { ...facts, otherRuns: await runIdsIn(out) }
+    }
   } catch (error) {
     if (describeFailure(error).code === 'STILL_RUNNING') throw error
 
@@ -112,10 +113,7 @@ async function withHostsOfDataSets(plan: Plan, file: string, out: string): Promi
   return hostsWithData.length === 0 ? plan : withFacts(plan, file, { hostsWithData })
 }
 
-/**
- * Returns the error STILL_RUNNING for the cleanup of a run that hasn't ended. `sign`: what shows that. `abort`: the command that stops the
- * run.
- */
+/** Returns the error STILL_RUNNING for the cleanup of a run. `sign`: what shows that it runs. `abort`: the command that stops it. */
 export function cleanupTooEarlyError(
   runId: string,
   sign: string,
@@ -158,7 +156,7 @@ function namingOf(plan: Plan, agent: string): object {
 
 /** Returns what a cleanup needs to know about the run's agents: their number, their mounts, and which of them have their own data. */
 function hostFactsOf({ plan, summary, past, start }: EarlierRun, { isHere = false }: CleanupFlags): Facts {
-  // A validation may have failed because a mount was missing.
+  // A run that ended in its validation may have lacked a mount, so its mounts prove nothing.
   if (!hasWorked(plan, summary)) return {}
 
   const { objects, trees, sharing } = plan.claimFor(summary.agents[0] ?? '')
@@ -182,65 +180,7 @@ function withFacts(plan: Plan, file: string, facts: Facts): Plan {
   }
 
   const known = parsePlan(yaml, file)
-  // The first notices have the line numbers of the user's file.
-  return facts.lacksNames === false ? known : { ...known, notices: plan.notices }
-}
-
-/** Returns the folders and files that the run's stages have named themselves, such as those of fio. */
-function createdNamesOf(run: EarlierRun): LeftBehind {
-  const { plan, summary, start, past } = run
-  const { stages } = plan
-  if (start.id === undefined || stages.every((stage) => leavesOf(stage, null) === undefined)) return NO_NAMES
-
-  // Without an agreed end, the agents may have come further than the folder knows.
-  const begun = summary.status === 'aborted' && !summary.unilateral ? stages.slice(0, summary.stages.length) : stages
-  const folders = begun.flatMap((stage) => foldersOf(stage, { summary, planId: start.id }))
-  const untold = untoldPlacesOf(run)
-  return { folders, ...filesOfFio(past), ...(untold.length > 0 && { untold }) }
-}
-
-/** Returns the places of the fio jobs that may have created files which no note names, in any attempt of the run. */
-function untoldPlacesOf({ plan, summary, past }: EarlierRun): string[] {
-  const { agents, stages } = summary
-  const notes = statesIn(past, newFilesTopic)
-
-  // The run may have ended in a layout, before an agent had left a report or a note.
-  const last = (past.releases.at(-1)?.line.sequence ?? 0) + 1
-  const reporters = stages[last - 1]?.agents.filter(({ partial }) => !partial).map(({ name }) => name) ?? []
-  const silent = agents.filter((agent) => !reporters.includes(agent) && !isTold(notes, agent, last))
-
-  const places = plan.stages.flatMap((stage) => {
-    const { position } = stage
-    const untold = agents.filter(
-      (agent) => (position === last && silent.includes(agent)) || hasGap(notes, agent, position),
-    )
-    const layouts = untold.map((agent) => stage.workFor(agent, agents)).filter(isLayout)
-    return layouts.flatMap((work) => leavesOf(stage, summary)?.places(work) ?? [])
-  })
-  return [...new Set(places)]
-}
-
-function statesIn<Message>({ states }: EarlierRun['past'], { name, schema }: Topic<Message>): Message[] {
-  return states.flatMap(({ topic, message }) => (topic === name ? [schema.parse(message)] : []))
-}
-
-/** Returns the files that fio jobs have created, from the notes that the agents have left. */
-function filesOfFio(past: EarlierRun['past']): Pick<LeftBehind, 'files' | 'fileEnds'> {
-  const notes = statesIn(past, newFilesTopic).filter(({ groups }) => groups.length > 0)
-  const cut = notes.find(({ isCut }) => isCut)
-  if (cut !== undefined)
-    say(
-      `warning: fio created more files than the results can name, so some will stay. Look into ${cut.groups[0]?.folder}`,
-    )
-
-  // Agents may share a file, and each may have created it again.
-  const all = notes.flatMap(({ agent, groups, lives = [] }) =>
-    groups.map((group) => ({ ...group, agent, lives: [...lives] })),
-  )
-  const files = [...Map.groupBy(all, ({ identity }) => identity).values()].flatMap((groups) => {
-    const newestAt = Math.max(...groups.map((group) => group.newestAt ?? Number.POSITIVE_INFINITY))
-    return groups.map(({ newestAt: _, ...group }) => (Number.isFinite(newestAt) ? { ...group, newestAt } : group))
-  })
-  const fileEnds = [...endsByFolder(statesIn(past, fileEndsTopic))].map(([folder, end]) => ({ folder, end }))
-  return files.length === 0 ? { files } : { files, fileEnds }
+  // If the plan is the user's own file, its first notices are kept, because they have that file's line numbers.
+  const isCopyInResults = facts.lacksNames === false
+  return isCopyInResults ? known : { ...known, notices: plan.notices }
 }

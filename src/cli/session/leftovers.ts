@@ -1,4 +1,7 @@
-/** Says what a run that was cut short has left on the storage, and which command deletes it. Pure. */
+/**
+ * Says what a run that was cut short has left on the storage, and which command deletes it. `command` is the `run` or the `submit` that the
+ * user has typed. The new command repeats its flags, so that it reaches the same hosts. Pure.
+ */
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
@@ -11,7 +14,7 @@ import { isRemote } from '../../shared/uri.ts'
 import { printable } from '../../shared/width.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
 import { foldersOf } from '../../work/objects/ownership.ts'
-import { verify } from '../arguments/command-table.ts'
+import { type Options, verify } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { amountLeft, hasOwnFiles } from './amount-left.ts'
@@ -19,6 +22,8 @@ import { commandLine, placeFlags, type Started, srunWords } from './command-line
 import { lacksObjects, type Outcome } from './outcome.ts'
 import { type Left, ownDataLeft, withOwnFolders } from './own-data.ts'
 import { isReached } from './unreached.ts'
+
+const isSubmit = (command: Started): command is Options<'submit'> => 'peer' in command
 
 /** Saves a plan that no result folder has. Returns its file, or null if it couldn't. */
 export type SavePlan = (yaml: string) => string | null
@@ -31,33 +36,36 @@ export function describeLeftovers(end: Outcome, runId: string, command: Started,
   const { source: plan, summary } = end
   if (plan === undefined || !mayNeedCleanup(end)) return []
 
-  // These volumes are deleted with their pods.
+  // The volumes of --storage-class are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
-  const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
-  const ofThisRun = [...ownDataLeft(plan, end, outlives), ...objectsLeft(plan, end, outlives)]
+  const outlivesRun = (place: string): boolean => !hasOwnVolumes || isRemote(place)
+  const ofThisRun = [...ownDataLeft(plan, end, outlivesRun), ...objectsLeft(plan, end, outlivesRun)]
   const all = [...ofThisRun, ...leftByAbsent(plan, summary)]
   if (all.length === 0) return []
 
-  const mayMove = 'slurm' in command && command.slurm && !all.every(({ places }) => places.every(isRemote))
-  const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
+  const mayBeOnOtherNodes = 'slurm' in command && command.slurm && !all.every(({ places }) => places.every(isRemote))
+  const nodes = mayBeOnOtherNodes
+    ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.'
+    : ''
   const what = `${all.map(({ sentence }) => sentence).join(' ')}${nodes}`
 
-  // A command with the same hosts would fail in the same way.
-  const unasked = 'hosts' in command && command.hosts !== null ? unaskedAgents(plan, summary) : []
-  if (unasked.length > 0) return [printable(`${what} To delete them, run the command again with all hosts of the run`)]
+  // This run was a cleanup that lacked hosts. A command with the same hosts would fail in the same way.
+  const leftOut = 'hosts' in command && command.hosts !== null ? agentsLeftOut(plan, summary) : []
+  if (leftOut.length > 0) return [printable(`${what} To delete them, run the command again with all hosts of the run`)]
 
-  const away = 'peer' in command && summary !== null ? neededAgents(plan, summary) : []
+  const toRestart = isSubmit(command) && summary !== null ? neededAgents(plan, summary) : []
   const usual = ofThisRun.length > 0 ? 'To delete them:' : 'When the missing hosts are back, run this again:'
-  const how = away.length === 0 ? usual : `To delete them, start ${someOf(away)} again, and run:`
+  const how = toRestart.length === 0 ? usual : `To delete them, start ${someOf(toRestart)} again, and run:`
 
   // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
   const folder = end.results?.dir ?? command.resume
   const copy = folder === null ? (save?.(withOwnFolders(plan.yaml, end)) ?? null) : path.join(folder, 'plan.yaml')
   const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
-  const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0)
+  const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, toRestart.length > 0)
   const cleanup = commandLine([...words, ...longerWaitAfter(end)])
-  if (folder === null || !all.some(({ isEvidence }) => isEvidence))
-    return [printable(`${what} ${unsaved}${how}`), cleanup]
+  // Data that can prove a loss should be verified before it is deleted.
+  const canBeVerified = folder !== null && all.some(({ isEvidence }) => isEvidence)
+  if (!canBeVerified) return [printable(`${what} ${unsaved}${how}`), cleanup]
 
   return [
     printable(`${what} To check the evidence first:`),
@@ -88,34 +96,35 @@ function longerWaitAfter({ summary }: Outcome): string[] {
 }
 
 function verifyWords(folder: string, command: Started): string[] {
-  const given = Object.entries('peer' in command ? {} : placeFlags(command))
+  const given = Object.entries(isSubmit(command) ? {} : placeFlags(command))
   const flags = given.filter(([name]) => verify.flags.some(({ key }) => key === name))
   return ['paceline', 'verify', folder, ...flagWords(Object.fromEntries(flags))]
 }
 
 /** What the plan has prepared and put. */
-function objectsLeft(plan: Plan, end: Outcome, outlives: (place: string) => boolean): Left[] {
+function objectsLeft(plan: Plan, end: Outcome, outlivesRun: (place: string) => boolean): Left[] {
   const { summary } = end
   const agents = agentsIn(end) ?? ['']
-  const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
-  const isCompleted = end.status === 'completed' && !(plan.onlyPrepares && summary?.verdict === 'failed')
+  const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlivesRun)
+  // The data of --prepare-only is meant to stay, but not that of a prepare which has failed.
+  const hasFailedToPrepare = plan.onlyPrepares && summary?.verdict === 'failed'
+  const isCompleted = end.status === 'completed' && !hasFailedToPrepare
   const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
   if (places.length === 0 || amount === null) return []
 
-  return [{ sentence: `This run ${amount} ${whereOf(places)}.`, places }]
+  return [{ sentence: `This run ${amount} ${describePlaces(places)}.`, places }]
 }
 
 /** Names the parent of folders that lie side by side, so that the sentence fits into a line. */
-function whereOf(places: readonly string[]): string {
+function describePlaces(places: readonly string[]): string {
   const [parent = '', ...others] = new Set(places.map((place) => place.replace(/[^/]+\/$/, '')))
-  const areSiblings = places.length > 1 && others.length === 0 && /:\/\/+[^/]/.test(parent)
+  // "s3://bucket/" has a name after its scheme, unlike "s3://" and "file:///".
+  const hasName = /:\/\/+[^/]/.test(parent)
+  const areSiblings = places.length > 1 && others.length === 0 && hasName
   return areSiblings ? `below ${parent}` : `in ${someOf(places)}`
 }
 
-/**
- * Returns sentences, with their folders, on what the cleanup of an earlier run may have left because some agents of that run took no part
- * in it. Empty if the plan does more than delete, or has no summary.
- */
+/** Says what the cleanup of an earlier run may have left because some of that run's agents took no part. Empty for other plans. */
 export function leftByAbsent(plan: Plan, summary: RunSummary | null): Left[] {
   const { removal } = plan.outline
   if (removal === undefined || summary === null) return []
@@ -135,7 +144,7 @@ export function leftByAbsent(plan: Plan, summary: RunSummary | null): Left[] {
 }
 
 /** The agents that the cleanup of an earlier run needs, but whose hosts the user has left out. */
-function unaskedAgents({ outline, stages }: Plan, summary: RunSummary | null): string[] {
+function agentsLeftOut({ outline, stages }: Plan, summary: RunSummary | null): string[] {
   const work = stages.find(({ cleans }) => cleans)?.workFor('')
   if (outline.removal === undefined || work === undefined || summary === null) return []
 
@@ -181,7 +190,7 @@ function agentsWanted(end: Outcome): number | undefined {
 }
 
 /** Returns the number of remaining agents if the plan names its agents and has lost some. Its cleanup would otherwise wait for those. */
-function remainingNamed({ source, summary }: Outcome): string | null {
+function remainingNamedAgents({ source, summary }: Outcome): string | null {
   const lost = summary === null ? [] : lostAgents(summary)
   const remaining = (summary?.agents.length ?? 0) - lost.length
   return source?.wanted.kind === 'names' && lost.length > 0 && remaining > 0 ? `${remaining}` : null
@@ -192,11 +201,13 @@ function cleanupWords(plan: string, end: Outcome, runId: string, command: Starte
   const { secretFile } = command
   const cleanupRun = command.cleanupRun ?? runId
   const agents = agentsWanted(end)?.toString() ?? command.agents?.toString() ?? null
-  if ('peer' in command) {
+  if (isSubmit(command)) {
     const { peer, noMdns } = command
-    const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : remainingNamed(end) }
+    const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : remainingNamedAgents(end) }
     return ['paceline', 'submit', plan, ...flagWords(flags)]
   }
+
+  // Each launcher has its own way to ask for as many agents as the run had.
   const runWords = (count: object) => [
     'paceline',
     'run',

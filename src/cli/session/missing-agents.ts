@@ -7,11 +7,14 @@ import { type SubmitOutcome, someOf } from '../../barrier/mod.ts'
 import { shortAddress } from '../../mesh/host-port.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
+import { EXIT_UNAVAILABLE } from '../../shared/exit-codes.ts'
 import { compareNames } from '../../shared/names.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 
 type Refusal = Extract<SubmitOutcome, { status: 'refused' }>
+/** Why an agent can't reach an address. */
 type Failure = NonNullable<PeerStatus['unreached']>[number]
+/** The leader, and the IDs of all peers that it was connected to when it gave up, its own included. */
 type Gathered = NonNullable<Refusal['gathered']>
 
 /** What one agent knows. The first of its `peers` is the agent itself. */
@@ -50,13 +53,13 @@ export async function explainRejection(
   if (outcome.status === 'refused') return { reason: await explainRefusal(submitted, outcome), exit: 1 }
 
   const what = outcome.plan === null ? outcome.detail : `busy with plan ${outcome.plan.number}`
-  return { reason: `the run is ${what}; see "paceline status", and submit again once it has ended`, exit: 4 }
+  return {
+    reason: `the run is ${what}; see "paceline status", and submit again once it has ended`,
+    exit: EXIT_UNAVAILABLE,
+  }
 }
 
-/**
- * Returns why the leader has refused to start a plan. If agents were missing, it asks the connected agents what they know of those, and
- * adds that.
- */
+/** Returns why the leader has refused to start a plan. If agents were missing, it adds what the connected agents know of those. */
 export async function explainRefusal(
   { mesh, plan }: { readonly mesh: AskedMesh; readonly plan: Pick<Plan, 'wanted'> },
   { detail, gathered }: Refusal,
@@ -76,44 +79,42 @@ export async function explainRefusal(
   return [detail, ...describeMissing(gathered, answers, wanted)].join('. ')
 }
 
-/**
- * Returns sentences, without their last full stop, that say which agents were missing at the start, why, and what to do. `wanted`: the
- * names in the plan; null if any agent will do. Pure.
- */
+/** Says who was missing, why, and what to do, in sentences without their last full stop. `wanted`: null if any name will do. Pure. */
 export function describeMissing(
   gathered: Gathered,
   answers: readonly Answer[],
   wanted: readonly string[] | null,
 ): string[] {
-  const met = metAgents(answers)
-  const known = new Set(gathered.peers)
-  const present = new Set([...met.values()].flatMap(({ peerId, name }) => (known.has(peerId) ? name : [])))
+  const met = [...metAgents(answers).values()]
+  const gatheredIds = new Set(gathered.peers)
+  const gatheredNames = new Set(met.flatMap(({ peerId, name }) => (gatheredIds.has(peerId) ? name : [])))
+  const connectedNames = new Set(met.flatMap(({ name, connected }) => (connected ? name : [])))
   const isWanted = (name: string): boolean => wanted === null || wanted.includes(name)
-  const running = new Set([...met.values()].flatMap(({ name, connected }) => (connected ? name : [])))
 
-  // A process that a restart has replaced isn't missing.
-  const outside = [...met.values()].filter(
-    ({ peerId, name, connected }) =>
-      !known.has(peerId) && isWanted(name) && (connected || !(running.has(name) || present.has(name))),
-  )
+  // An agent is missing in one of three ways: it was turned away, it is known but the leader lacks it, or nobody reaches its address.
   const refused = answers
     .flatMap(({ turnedAway = [] }) => turnedAway)
-    .filter(({ who, why }) => why === 'secret' || (isWanted(who) && !present.has(who)))
+    .filter(({ who, why }) => why === 'secret' || (isWanted(who) && !gatheredNames.has(who)))
+  // A process that is gone isn't missing if a restart has replaced it, or if its refusal is told already.
+  const isExplained = (name: string): boolean =>
+    connectedNames.has(name) || gatheredNames.has(name) || refused.some(({ who }) => who === name)
+  const notGathered = met.filter(
+    ({ peerId, name, connected }) => !gatheredIds.has(peerId) && isWanted(name) && (connected || !isExplained(name)),
+  )
   const absences = [
     ...refused.map(refusedAbsence),
-    ...outside
-      .filter(({ name, connected }) => connected || !refused.some(({ who }) => who === name))
-      .map((agent) => absenceOf(agent, gathered.leader, answers)),
-    ...unreachedAddresses(answers, [...met.values()]),
+    ...notGathered.map((agent) => absenceOf(agent, gathered.leader, answers)),
+    ...unreachedAddresses(answers, met),
   ]
 
-  const unasked = gathered.peers.length - answers.filter(({ peers }) => known.has(peers[0]?.peerId ?? '')).length
-  const more = `${unasked} of ${gathered.peers.length} connected agents didn't say in time which others they have met: see "paceline status"`
-  const sentences = absences.length > 0 ? sentencesOf(absences) : nobodyElse(answers, wanted, present)
-  return unasked > 0 ? [...sentences, more] : sentences
+  const answered = answers.filter(({ peers }) => gatheredIds.has(peers[0]?.peerId ?? ''))
+  const unanswered = gathered.peers.length - answered.length
+  const more = `${unanswered} of ${gathered.peers.length} connected agents didn't say in time which others they have met: see "paceline status"`
+  const sentences = absences.length > 0 ? sentencesOf(absences) : nobodyElse(answers, wanted, gatheredNames)
+  return unanswered > 0 ? [...sentences, more] : sentences
 }
 
-/** By peer ID. An agent counts as connected if any other has a connection to it, or if it has answered. */
+/** Returns all agents that the answers name, by peer ID. One counts as connected if it has answered, or any other is connected to it. */
 function metAgents(answers: readonly Answer[]): Map<string, PeerInfo> {
   const met = new Map<string, PeerInfo>()
   for (const { peers } of answers) {
@@ -189,7 +190,7 @@ function unreachedAddresses(answers: readonly Answer[], met: readonly PeerInfo[]
     }))
 }
 
-/** No sentence if nobody has answered, or if no name is missing: two agents may have the same one. */
+/** Says that no agent has met the missing ones. Empty if nobody has answered, or no name is missing: two agents may have the same one. */
 function nobodyElse(
   answers: readonly Answer[],
   wanted: readonly string[] | null,

@@ -10,6 +10,10 @@ import type { KillLogs } from './kill-logs.ts'
 import { Stopped, type StopReason } from './stop.ts'
 import type { Unwritten } from './unwritten.ts'
 
+/**
+ * `is` says whether the plan is over, and `status` how it came to that. Besides the statuses of a plan, there are those of the command:
+ * `lost` if it has lost contact with the agents, and `interrupted` if the user has quit before the plan's end.
+ */
 export type Outcome = Refused | GoesOn | Ended
 
 /** The agents haven't accepted the plan, or the storage of a resumed one. */
@@ -39,10 +43,11 @@ interface Facts {
   /** The number of the plan; 0 if it wasn't accepted. */
   readonly plan: number
   readonly reason: string
-  /** Only if `reason` is worded from it: the plan has ended, or the user has quit. */
+  /** The code and the values behind `reason`. Only if the plan has ended, or the user has quit. */
   readonly ending?: Ending | null
   /** Sentences about the end that only the command or its launcher knows, such as the time limit of a job. `reason` includes them. */
   readonly additions?: readonly string[]
+  /** An agent has gone on alone, without a quorum. */
   readonly unilateral: boolean
   readonly exit: number
 
@@ -52,10 +57,11 @@ interface Facts {
   /** Why the result folder is missing or isn't whole, if writing it has failed. */
   readonly unwritten?: Unwritten
 
+  /** The plan that was submitted. */
   readonly source?: Plan
   /** Tells this run of the plan from all others. Missing if it never started. */
   readonly planId?: string | undefined
-  /** See `Origin`. */
+  /** A command such as `load` has made the plan, so the user has no file of it. */
   readonly isGenerated?: boolean | undefined
 
   /** The lock files that the agents couldn't remove. */
@@ -75,7 +81,7 @@ export interface Aftermath {
   readonly steps: string[]
   /** What may be left of the run's own folder on the storage, and how to remove it. */
   readonly data: string[]
-  /** That folder is gone. */
+  /** The run's own folder on the storage is gone. */
   isRemoved: boolean
   /** The run's own folders whose removal has failed. */
   readonly left: Leftover[]
@@ -97,7 +103,7 @@ export interface Details {
   readonly machines?: ShownMachines | undefined
 }
 
-/** The outcome as a command has heard it from the agents, with what `settle` and the launcher need to complete it. */
+/** The outcome as a command has heard it from the agents. `settle` moves the added fields into `details`, or drops them. */
 export type Heard = Outcome &
   Pick<Details, 'failedOutput' | 'killedHere'> & {
     /** Only without a summary: the agents that hadn't confirmed the abort when the user quit. */
@@ -108,7 +114,6 @@ export type Heard = Outcome &
     readonly isLostForAll?: boolean
   }
 
-/** Returns an aftermath to which a launcher can add. */
 export function newAftermath(): Aftermath {
   return { steps: [], data: [], isRemoved: false, left: [] }
 }
@@ -118,7 +123,6 @@ export function wholeFolder(end: Pick<Outcome, 'results'> | null): string | null
   return end?.results?.isWhole ? end.results.dir : null
 }
 
-/** Tells whether a resume was refused because some of its objects are gone. */
 export function lacksObjects(end: Outcome): boolean {
   return end.is === 'refused' && end.lacksObjects === true
 }

@@ -29,7 +29,8 @@ export class SessionDisplay {
   readonly #options: SessionOptions
   readonly #onShown: (view: PlanView) => void
   readonly #progress: ProgressDisplay
-  readonly #toldReleases = new Set<string>()
+  /** The lines about agents with another version of Paceline that were printed, so that each appears once. */
+  readonly #toldOtherVersions = new Set<string>()
   #view: PlanView
   #outline: Outline
   /** The line about the start waits for the names of the agents. */
@@ -69,7 +70,7 @@ export class SessionDisplay {
     this.#progress.print(line)
   }
 
-  /** Prints a line that belongs to the plan's announcement. */
+  /** Prints a line that the user must see even with `quiet`. */
   announce(line: string | null): void {
     if (line === null) return
     if (this.#options.quiet) say(line)
@@ -97,11 +98,11 @@ export class SessionDisplay {
       case 'post':
         return this.announce(deviceLine(this.#options.plan, document.post))
       case 'other_release':
-        return this.#tellOtherRelease(document.name, document.version)
+        return this.#tellOtherVersion(document.name, document.version)
     }
   }
 
-  /** `submit` has no launcher that knows its agents. The first decision names them, but `--detach` doesn't wait for that. */
+  /** Tells the start. If the agents' names are unknown, as with `submit`, that waits for the first decision, except with `--detach`. */
   #takeAcceptance(plan: number): void {
     const { names, detach } = this.#options
     this.#isStartUntold = names === undefined && !detach
@@ -121,7 +122,7 @@ export class SessionDisplay {
   #tellStart(plan: number, names: readonly string[] | undefined): void {
     const { runId, noted } = this.#options
     const { line, agentsOn } = noted?.note.origin ?? {}
-    // The live block shows that a line on this machine has started, and it needs no ID.
+    // For a local `paceline load` (`line`) on a terminal, the progress shows the start, and the user needs no run ID.
     if (line !== undefined && agentsOn === 'this machine' && canRedraw(process.stderr)) return
 
     const where = names === undefined || agentsOn === 'this machine' ? '' : ` on ${someOf(names)}`
@@ -162,10 +163,10 @@ export class SessionDisplay {
     this.#gathering = text ?? this.#gathering
   }
 
-  #tellOtherRelease(name: string, version: string): void {
+  #tellOtherVersion(name: string, version: string): void {
     const line = `${name} runs Paceline ${printable(version)}, so it can't come back: install the version of the other agents there`
-    if (!this.#toldReleases.has(line)) this.announce(line)
-    this.#toldReleases.add(line)
+    if (!this.#toldOtherVersions.has(line)) this.announce(line)
+    this.#toldOtherVersions.add(line)
   }
 
   [Symbol.dispose](): void {

@@ -31,10 +31,7 @@ import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed
 /** A session that ends without results waits this long for the file of the servers, ms. */
 const QUIT_SERVERS_MS = 1000
 
-/**
- * Submits a plan to the mesh, or attaches to one, shows its progress, and writes its result folder. Resolves to how the plan ended, or to
- * how the command lost or left it.
- */
+/** Submits a plan or attaches to one, shows its progress, and writes its result folder. Resolves to the outcome as it was heard. */
 export async function followSession(options: SessionOptions): Promise<Heard> {
   if (options.attachedTo === null) {
     const notice = await lostHostNotice({ ...options, origin: options.noted?.note.origin })

@@ -39,8 +39,8 @@ export interface Learned {
 
 /** Returns the outcome of a run with all that the command has learned, and brings its result folder up to date. `quit` ends a long wait. */
 export async function settle(heard: Heard, learned: Learned, quit?: AbortSignal): Promise<Outcome> {
-  const { failedOutput, killedHere, mayStillWork, planAheadMs = null, isLostForAll: _, ...known } = heard
-  const end = { ...known, aftermath: learned.aftermath }
+  const { failedOutput, killedHere, mayStillWork, planAheadMs = null, isLostForAll: _, ...outcome } = heard
+  const end = { ...outcome, aftermath: learned.aftermath }
   if (end.summary === null) return { ...end, details: { failedOutput, unconfirmed: mayStillWork } }
 
   const { results } = end
@@ -52,21 +52,21 @@ export async function settle(heard: Heard, learned: Learned, quit?: AbortSignal)
   }
 
   const dir = wholeFolder(end)
-  const ofFolder =
-    dir === null ? null : await updateFolder(dir, { facts, logs, hasLateWork: learned.hasLateWork }, quit)
-  const summary = ofFolder ?? withLateFacts(end.summary, facts)
+  const rebuilt = dir === null ? null : await updateFolder(dir, { facts, logs, hasLateWork: learned.hasLateWork }, quit)
+  const summary = rebuilt ?? withLateFacts(end.summary, facts)
 
   const details = {
     failedOutput,
     killedHere,
     killLogs: hasPlannedFaults(end) ? logs : undefined,
+    // The summary has these times on the plan's clock, and the last screen needs them on this machine's.
     unconfirmed: summary.mayStillWork?.map(({ agent, until }) => ({
       agent,
       until: until === null || planAheadMs === null ? null : until - planAheadMs,
     })),
     ...(dir !== null && (await readDetails(dir, summary))),
   }
-  return { ...end, summary, exit: exitWith(end, summary.verdict), details }
+  return { ...end, summary, exit: finalExit(end, summary.verdict), details }
 }
 
 /** Tells whether the agents' decision logs are worth fetching and comparing. They may be large, so a calm run does without. */
@@ -84,7 +84,7 @@ interface Update extends Pick<Learned, 'hasLateWork'> {
   readonly logs: KillLogs | undefined
 }
 
-/** Returns the folder's new summary. Null if it has none, because nothing is new, or the user has quit, or after a warning. */
+/** Writes what was learned into the folder, and returns its new summary. Null if that is unchanged, the user has quit, or it has failed. */
 async function updateFolder(
   dir: string,
   { facts, logs, hasLateWork }: Update,
@@ -92,8 +92,9 @@ async function updateFolder(
 ): Promise<RunSummary | null> {
   if (logs !== undefined) await writeLogComparison(dir, logs).catch(warnOfUpdate)
 
-  const isWorse = facts.left.length > 0 || facts.disagreement !== null
-  if (!isWorse && !hasLateWork && facts.stopped.length === 0) {
+  const mayWorsenVerdict = facts.left.length > 0 || facts.disagreement !== null
+  const changesSummary = mayWorsenVerdict || hasLateWork || facts.stopped.length > 0
+  if (!changesSummary) {
     // Only the page shows that the logs agree.
     if (logs !== undefined) await writeReport(dir).catch(warnOfUpdate)
     return null
@@ -101,19 +102,15 @@ async function updateFolder(
 
   const remaking = remakeFolder(dir, facts).catch(warnOfUpdate)
   // The folder must not keep a better verdict than the last screen, so the user can't quit that.
-  const summary = await (isWorse || quit === undefined
-    ? remaking
-    : waitOrQuit(() => 'updating the results', remaking, quit))
+  const mayQuit = quit !== undefined && !mayWorsenVerdict
+  const summary = await (mayQuit ? waitOrQuit(() => 'updating the results', remaking, quit) : remaking)
   if (summary !== null && summary !== 'late') return summary
 
   if (hasLateWork) say(`"paceline report ${dir}" adds the work that missed the end of the plan`)
   return null
 }
 
-/**
- * Makes the tables and the report of a result folder again from the files that it has, and returns its summary. Without new `facts` or new
- * work, its verdict stands. Throws ResultsError.
- */
+/** Makes a folder's tables, report and summary again. Without new `facts` or new work, its verdict stands. Throws ResultsError. */
 export async function remakeFolder(dir: string, facts?: LateFacts): Promise<RunSummary> {
   const summary = await (facts === undefined ? rebuildResults(dir) : rebuildWithLateFacts(dir, facts))
   await writeReport(dir, summary)
@@ -126,8 +123,8 @@ function warnOfUpdate(error: unknown): null {
   return null
 }
 
-/** The exit code follows a new verdict as it has followed the first. Lost data stands, because it may be known from another folder. */
-function exitWith({ status, exit, summary }: Outcome, verdict: Verdict): number {
+/** A changed verdict sets the exit code if the plan completed, or data was lost. An 8 stays, because another folder may show that loss. */
+function finalExit({ status, exit, summary }: Outcome, verdict: Verdict): number {
   if (exit === EXIT_DATA_LOST || verdict === summary?.verdict) return exit
   return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : exit
 }

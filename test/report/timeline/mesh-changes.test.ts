@@ -1,7 +1,7 @@
 /** Losses, takeovers, releases and waits, as the last screen and the page have them. */
 
 import { expect, it } from 'vitest'
-import { describeUnplanned } from '../../../src/cli/session/chaos-lines.ts'
+import { describeUnplanned } from '../../../src/cli/session/unplanned-lines.ts'
 import { renderLastScreen, reportOf } from '../../../src/report/mod.ts'
 import type { Observation, ResultFolder, StageSummary } from '../../../src/results/mod.ts'
 import { ResultsSoFar } from '../../results/outlined.ts'

@@ -1,4 +1,10 @@
-/** Turns the system calls of a program into the rows of its log. */
+/**
+ * Turns the system calls of a program into the rows of its log. It follows the program's threads and descriptors, so that a row can name an
+ * open file by a handle. Only files in the captured folder get rows.
+ *
+ * The arguments of a call are strace's texts, in which a descriptor comes with its path: `3</data/a>`. `numberIn` reads the number, or NaN,
+ * and `textIn` the path, or ''. Both also take a missing argument. `syscalls.ts` says at which position each call has which argument.
+ */
 
 import path from 'node:path'
 import type { CapturedCall, CapturedRow, Unseen } from '../../../work/kinds/replay/captured-rows.ts'
@@ -15,6 +21,8 @@ const LOOKUP_ERRORS = ['ENOENT', 'EEXIST', 'ENOTDIR', 'ENOTEMPTY', 'EISDIR', 'EI
 const ASKED_BYTES_MAX = 64 * 2 ** 20
 /** So many ended threads are kept for a parent that may still wait for them. */
 const ENDED_MAX = 10_000
+/** The position of an argument that a call doesn't have. `args[NO_ARGUMENT]` is undefined. */
+const NO_ARGUMENT = -1
 const NO_TIME: OwnTime = { us: 0, doubtUs: 0 }
 
 type Row = Omit<CapturedCall, 'thread' | 'pause' | 'took' | 'doubt' | 'after'>
@@ -22,8 +30,9 @@ type Of<Is extends Syscall['is']> = Extract<Syscall, { is: Is }>
 
 /** Hears the calls of all threads, in the order in which they have ended. */
 export class Recorder {
-  /** The calls so far. */
+  /** The rows of calls so far. */
   count = 0
+  /** The kinds of I/O that the program has used, and that strace can't see. */
   readonly unseen = new Set<Unseen>()
   /** The process that strace has started. */
   firstPid: number | null = null
@@ -32,11 +41,14 @@ export class Recorder {
   readonly #write: (row: CapturedRow) => void
   readonly #threads = new Map<number, Thread>()
   readonly #ended = new Map<number, Thread>()
-  /** The calls of a child that came before the end of its parent's fork. */
+  /** By pid: the calls of a child that came before the end of its parent's fork. They are recorded after that fork. */
   readonly #early = new Map<number, TracedCall[]>()
   #threadCount = 0
   #handleCount = 0
-  /** Of the call that is being recorded: its thread, and its time unless a row has taken that. */
+  /**
+   * The call that is being recorded. Its time counts once: its first row takes `took`, and leaves NO_TIME. What no row has taken becomes a
+   * part of the thread's pause before its next row.
+   */
   #current!: { readonly thread: Thread; took: OwnTime }
 
   constructor(folder: CapturedFolder, delay: Delay, write: (row: CapturedRow) => void) {
@@ -86,9 +98,7 @@ export class Recorder {
       case 'transfer':
         return this.#transfer(call, syscall)
       case 'copy':
-        this.#move('read', args[syscall.from[0]], numberIn(args[syscall.from[1]]), result)
-        if (result > 0) this.#move('write', args[syscall.into[0]], numberIn(args[syscall.into[1] ?? -1]), result)
-        return
+        return this.#copy(call, syscall)
       case 'plain':
         return this.#plain(call, syscall)
       case 'close':
@@ -109,13 +119,14 @@ export class Recorder {
         thread.folder.path = path.resolve(thread.folder.path, textIn(args[0]))
         return
       case 'map':
+        // The fifth argument of mmap is the descriptor.
         return this.#folder.nameOfReal(textIn(args[4])) === null ? undefined : this.#noteUnseen('mmap')
       default:
         return this.#noteUnseen(syscall.is)
     }
   }
 
-  /** Writes a row of the current call. The first one gets its time. */
+  /** Writes a row of the current call, after `had` rows that say what existed at the start: at its names, and `depth` levels below. */
   #row(row: Row, depth = 0): void {
     const current = this.#current
     for (const name of [row.file, row.to]) {
@@ -138,7 +149,7 @@ export class Recorder {
   }
 
   /** Returns the name of a path below the folder. Null if it is elsewhere, or if the call names an open file. */
-  #nameIn({ args }: TracedCall, { at = -1, path: position = -1 }: Name): string | null {
+  #nameIn({ args }: TracedCall, { at = NO_ARGUMENT, path: position = NO_ARGUMENT }: Name): string | null {
     const typed = textIn(args[position])
     return typed === ''
       ? null
@@ -147,12 +158,14 @@ export class Recorder {
 
   #open(call: TracedCall): void {
     this.#close(call.result)
-    // This path has no links.
+    // strace gives the real path of the new descriptor, without links.
     const file = this.#folder.nameOfReal(textIn(call.detail))
     if (file === null) return
 
     const { how, appends } = waysOfOpen(call)
-    this.#opened(call.result, how.includes('unnamed') ? file.replace(/\/?[^/]*$/, '') : file, how, appends)
+    // A file of O_TMPFILE has no name, so its row names its folder.
+    const name = how.includes('unnamed') ? file.replace(/\/?[^/]*$/, '') : file
+    this.#opened(call.result, name, how, appends)
   }
 
   #opened(descriptor: number, file: string, how: CapturedCall['how'], appends: boolean): OpenFile {
@@ -208,31 +221,41 @@ export class Recorder {
     if (open === undefined) return
 
     // The time in which it has waited for another process isn't the storage's.
-    if (/SETLKW|^LOCK_(EX|SH)$/.test(call.args[1] ?? '')) this.#current.took = NO_TIME
+    const mayHaveWaited = /SETLKW|^LOCK_(EX|SH)$/.test(call.args[1] ?? '')
+    if (mayHaveWaited) this.#current.took = NO_TIME
     this.#row({ op: 'lock', handle: open.handle, ...lock })
   }
 
-  #transfer({ args, result }: TracedCall, { op, offset = -1, asked = -1 }: Of<'transfer'>): void {
+  #transfer({ args, result }: TracedCall, { op, offset = NO_ARGUMENT, asked = NO_ARGUMENT }: Of<'transfer'>): void {
     this.#move(op, args[0], numberIn(args[offset]), result, numberIn(args[asked]))
   }
 
-  /** Without an offset, or with -1, the call uses the file's position. */
+  #copy({ args, result }: TracedCall, { from, into }: Of<'copy'>): void {
+    const [source, sourceOffset] = from
+    const [target, targetOffset = NO_ARGUMENT] = into
+    this.#move('read', args[source], numberIn(args[sourceOffset]), result)
+    if (result > 0) this.#move('write', args[target], numberIn(args[targetOffset]), result)
+  }
+
+  /** Writes the row of a read or a write. `given`: its offset. With NaN or -1, the call uses and advances the file's position. */
   #move(op: 'read' | 'write', argument: string | undefined, given: number, bytes: number, asked = 0): void {
     const open = this.#fileOf(argument)
     if (open === undefined) return
 
-    const offset = given >= 0 ? given : open.position
-    if (!(given >= 0)) open.position += bytes
+    const hasOffset = given >= 0
+    const offset = hasOffset ? given : open.position
+    if (!hasOffset) open.position += bytes
     const place = op === 'write' && open.appends ? {} : { offset }
     const more = asked > bytes && asked <= ASKED_BYTES_MAX ? { asked } : {}
     this.#row({ op, handle: open.handle, ...place, bytes, ...more })
   }
 
+  /** Records a call that moves no data, such as stat, sync or rename. It works on an open file, on one name, or on two names. */
   #plain(call: TracedCall, { op, name, to }: Of<'plain'>): void {
     const { args } = call
-    const isOfOpenFile = to === undefined && textIn(args[name.path ?? -1]) === ''
+    const isOfOpenFile = to === undefined && textIn(args[name.path ?? NO_ARGUMENT]) === ''
     if (isOfOpenFile) {
-      const open = this.#fileOf(args[name.at ?? -1])
+      const open = this.#fileOf(args[name.at ?? NO_ARGUMENT])
       if (open === undefined) return
 
       const listed = op === 'list' ? this.#folder.nameOfReal(textIn(args[0])) : null
@@ -245,7 +268,7 @@ export class Recorder {
     if (file !== null) this.#row({ op: args.includes('AT_REMOVEDIR') ? 'rmdir' : op, file, ...detailsOf(call) })
   }
 
-  /** A name outside the folder becomes one inside, so that the file still comes or goes. */
+  /** Records a rename or a link. A name outside the folder is replaced by one inside, so that the file still comes or goes in a replay. */
   #giveName(op: CapturedCall['op'], file: string | null, to: string | null): void {
     if (file === null && to === null) return
 
@@ -253,7 +276,9 @@ export class Recorder {
     this.#row({ op, file: file ?? outside, to: to ?? outside }, Number.POSITIVE_INFINITY)
   }
 
+  /** Makes the thread's next row follow the child that it has waited for. The time of the wait is then no pause of its own. */
   #wait({ args, result }: TracedCall): void {
+    // wait4 returns the child's pid. waitid returns 0, and has the pid in an argument.
     const pid = result || Number(/si_pid=(\d+)/.exec(args.join())?.[1])
     const child = this.#ended.get(pid)
     this.#ended.delete(pid)

@@ -1,4 +1,11 @@
-/** Answers questions about a parsed line of `paceline load`: what its phases do, what it sweeps over, what its `--set` says, and how it is typed. Pure. */
+/**
+ * Answers questions about a parsed line of `paceline load`: what its phases do, what it sweeps over, what its `--set` says, and how it is
+ * typed. Pure.
+ *
+ * In `paceline load /mnt/a put get:70,put:30 --size 4KiB,1MiB`, the target is /mnt/a, and there are two phases: `put`, and a mix. A flag
+ * with a list, as `--size` here, is swept: each value gets its own row of results. `--beside` adds a second load, the neighbour. `--data`
+ * names a data set, which stays on the storage for later lines.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { valueAt } from '../../../plan/language/plain-values.ts'
@@ -31,9 +38,9 @@ export interface Site {
   readonly hasFullPaths?: true
 }
 
-/** How the plan names what is in one target. Each start is empty, or ends with a slash. */
+/** How the plan names what is in one target. `own` and `kept` are prefixes of paths: each is empty, or ends with a slash. */
 export interface Place {
-  /** Of its rows and its lanes. Null for the only target. */
+  /** The target's name in the results. Null if the line has only one target. */
   readonly name: string | null
   /** Starts the paths of temporary or existing objects. For a device, it is the whole path. */
   readonly own: string
@@ -109,27 +116,19 @@ export function combinationsOf(line: LoadLine): LoadLine[] {
   return lines
 }
 
-/**
- * Returns each agent's operations in flight, for all points of a sweep: the values of `--concurrency`, or else each distinct product of
- * `--jobs` and `--depth`. Null if the line has none of these flags.
- */
+/** Returns the values of `--concurrency`, or else each distinct product of `--jobs` and `--depth`. Null without these flags. */
 export function concurrenciesOf({ concurrency, jobs, depth }: LoadLine): readonly number[] | null {
   if (concurrency !== null || (jobs === null && depth === null)) return concurrency
 
   return [...new Set((jobs ?? [1]).flatMap((count) => (depth ?? [1]).map((each) => count * each)))]
 }
 
-/**
- * Tells whether all operations of the phase read or write blocks within files. Only such a phase has jobs; other phases get the line's
- * total as their concurrency.
- */
+/** Tells whether all operations of the phase read or write blocks within files. Only such a phase can have jobs. */
 export function hasOnlyBlocks(phase: Phase): boolean {
   return opsIn(phase).every(isOnBlocks)
 }
 
-/**
- * Returns the name under which results count the operation: `randread` is `read`, `randwrite` is `write`, and `multi_delete` is `delete`.
- */
+/** Returns the name under which results count the operation, such as `read` for `randread`. */
 export function plainOp(op: LoadOp): OpName {
   if (op === 'randread') return 'read'
   if (op === 'randwrite') return 'write'
@@ -153,15 +152,11 @@ export function opsIn(...phases: readonly Phase[]): LoadOp[] {
   return phases.flat().map(({ op }) => op)
 }
 
-/** Returns a phase that has only this operation. */
 export function phaseOf(op: LoadOp): Phase {
   return [{ op, weight: 1 }]
 }
 
-/**
- * Tells whether the phase makes a single pass instead of running for a duration. Nothing can be deleted twice, so a phase that only removes
- * implies `--once`.
- */
+/** Tells whether the phase makes a single pass instead of running for a time. One that only removes must: nothing can be deleted twice. */
 export function runsOnce(phase: Phase, { once }: LoadLine): boolean {
   return once || opsIn(phase).every(removes)
 }
@@ -171,10 +166,7 @@ export function plainSetting(typed: string): string {
   return typed.trim().replace(/^(stages\.\*\.)?(workload\.\*\.)?/, '')
 }
 
-/**
- * Returns the VALUE of the line's last `--set KEY=VALUE` for this key; undefined if there is none. A setting for a single stage doesn't
- * count.
- */
+/** Returns the VALUE of the line's last `--set KEY=VALUE` for this key, if any. A setting for a single stage doesn't count. */
 export function valueSet({ set }: LoadLine, key: string): string | undefined {
   const word = set.map(plainSetting).findLast((one) => one.split('=')[0]?.trim() === key)
   return word?.slice(word.indexOf('=') + 1).trim()
@@ -182,6 +174,7 @@ export function valueSet({ set }: LoadLine, key: string): string | undefined {
 
 /** Tells whether the line has `--set until_steady`, or one of its keys, so that its loads run in rounds. */
 export function runsRounds({ set }: LoadLine): boolean {
+  // Matches `until_steady.KEY=...`, and `until_steady=` with any value but false.
   return set.map(plainSetting).some((word) => /^\s*until_steady\s*(\.|=(?!\s*false\s*$))/.test(word))
 }
 
@@ -195,10 +188,7 @@ export function hasSkew({ set }: LoadLine): boolean {
   return set.some((word) => /^skew\b/.test(plainSetting(word)))
 }
 
-/**
- * Returns the object size, or the distribution of sizes, that `--set size` gives. Undefined if it is missing, and also for a wrong value,
- * which the check of the plan explains.
- */
+/** Returns the size or distribution that `--set size` gives. Undefined if it is missing or wrong, which the check of the plan explains. */
 export function sizeSet(line: LoadLine): SizeSpec | undefined {
   const text = valueSet(line, 'size')
   if (text === undefined) return undefined

@@ -29,7 +29,7 @@ import {
 
 const USUAL_BLOCK_BYTES = { random: 4096, sequential: 2 ** 20 }
 export const USUAL_DURATION_MS = 10_000
-/** A fault needs time to pass. */
+/** Without `--duration`, a phase goes on this long after its last `--during` command, so that the storage can recover from it. */
 const AFTER_COMMAND_MS = 60_000
 
 const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
@@ -42,7 +42,7 @@ const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
   ioRate: 'io_rate',
 }
 
-/** One run through all phases. */
+/** One run through all phases of a line. A sweep is one pass with steps if possible, and otherwise one pass for each combination. */
 export interface Pass {
   /** It has a count and a size, unless it works on a device or on existing data. Its lists become steps. */
   readonly line: LoadLine
@@ -50,7 +50,7 @@ export interface Pass {
   readonly suffix: string
   /** Only this many of the agents work. Missing if all do, or if steps say it. */
   readonly working?: number
-  /** Its files are for the most jobs or agents of a list, and each job of a smaller step must still use only one. */
+  /** The pass has a file for each job of its largest step. Smaller steps leave files unused, because each job must use only one. */
   readonly hasSpareFiles: boolean
 }
 
@@ -91,34 +91,36 @@ function stepsOf(ops: readonly LoadOp[], { line, working }: Pass, site: Site): K
   }
 }
 
-/** The keys for a phase's lanes and jobs, with the first value of each list. */
+/** Returns at most two of `jobs`, `depth` and `concurrency`, which is their product. Each has the first value of its list. */
 function lanesOf(phase: Phase, { line, hasSpareFiles }: Pass, site: Site): Keys {
   const { jobs, depth, concurrency, once, beside } = line
   const usual = once && opsIn(phase).every(listsNames) ? 1 : USUAL_DEPTH
-  const total = { concurrency: concurrenciesOf(line)?.[0] ?? usual }
+  const concurrencyKey = { concurrency: concurrenciesOf(line)?.[0] ?? usual }
 
-  // A stage with other operations can't have jobs, and the phase must be the same load alone and beside its neighbour.
-  if (site.kind === 'objects' || ![phase, beside?.phase ?? []].every(hasOnlyBlocks)) return total
+  // Only reads and writes of blocks in files have jobs. The neighbour counts too, because a phase must be the same load without it.
+  const canHaveJobs = site.kind !== 'objects' && [phase, beside?.phase ?? []].every(hasOnlyBlocks)
+  if (!canHaveJobs) return concurrencyKey
 
-  const files = hasSpareFiles && { files_per_job: 1 }
+  const filesKey = hasSpareFiles && { files_per_job: 1 }
   if (jobs !== null) {
-    const needsDepth = concurrency === null && (jobs.length > 1 || (depth?.length ?? 0) > 1)
-    return { jobs: jobs[0], ...(needsDepth ? { depth: depth?.[0] ?? 1 } : total), ...files }
+    // If steps change one factor, the other one must stay fixed, and not their product.
+    const sweepsFactor = concurrency === null && (jobs.length > 1 || (depth?.length ?? 0) > 1)
+    return { jobs: jobs[0], ...(sweepsFactor ? { depth: depth?.[0] ?? 1 } : concurrencyKey), ...filesKey }
   }
-  if (depth !== null) return { depth: depth[0], ...(concurrency === null ? { jobs: 1, ...files } : total) }
+  if (depth !== null) return { depth: depth[0], ...(concurrency === null ? { jobs: 1, ...filesKey } : concurrencyKey) }
 
-  if (usesPageCache(site) || hasSkew(line)) return total
-  return { ...total, jobs: hasSpareFiles ? 1 : 'auto', ...files }
+  if (usesPageCache(site) || hasSkew(line)) return concurrencyKey
+  return { ...concurrencyKey, jobs: hasSpareFiles ? 1 : 'auto', ...filesKey }
 }
 
-/** The type of a phase's stage, and the keys that end it. */
+/** Returns the type of a phase's stage, and what ends it: a time, a number of operations (`expected_tasks`), or of passes (`epochs`). */
 function endOf(phase: Phase, pass: Pass, site: Site): Keys {
   const { line } = pass
   const { duration, warmup, repeat } = line
   const repeated = repeat !== null && repeat > 1 && { repeat }
 
   if (!runsOnce(phase, line)) {
-    // Rounds have a length of their own. Only the repeats after them take the duration.
+    // The rounds of `until_steady` have a length of their own, so only repeats after them need the usual duration.
     const ms = duration ?? (runsRounds(line) && !repeated ? null : usualDurationOf(line))
     const time = ms !== null && { duration: durationText(ms) }
     return { type: 'execute', ...time, ...(warmup && { warmup_period: durationText(warmup) }), ...repeated }

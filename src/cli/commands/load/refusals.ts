@@ -51,11 +51,12 @@ import {
 import { usualDurationOf } from './load-keys.ts'
 import { lineOfNeighbour } from './neighbour.ts'
 import { asFaultOfLine, ofNeighbourInLine } from './neighbour-faults.ts'
-import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './translate.ts'
+import { hasFileForEachJob } from './passes.ts'
+import { stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
 /** What is known about a storage of this machine, for each target. */
 export interface Room {
-  /** The free space of a folder without its reserve, or the size of a device. */
+  /** The free space of a folder without its reserve (`keptBytes`), or the size of a device. `files`: the free inodes. */
   readonly bytes?: number | null
   readonly keptBytes?: number
   readonly files?: number | null
@@ -95,10 +96,7 @@ const RULES: readonly Rule[] = [
   ofNeighbour,
 ]
 
-/**
- * Throws PacelineError USAGE if the line can't do what it says on this storage. The message says why, and offers the nearest line that
- * would work, if there is one.
- */
+/** Throws PacelineError USAGE if the line has a fault. The message says why, and offers the nearest line that would work, if any. */
 export function checkLine(line: LoadLine, site: Site, room: Room = {}): void {
   const fault = faultOf(line, site, room)
   if (fault === null) return
@@ -117,10 +115,7 @@ export function canRun(line: LoadLine, site: Site, room: Room): boolean {
   return faultOf(line, site, room) === null
 }
 
-/**
- * Returns the line corrected until `checkLine` would accept it, by applying the suggested fix of each fault in turn. Returns `given` itself
- * if it has no fault, and null if the fixes lead to no valid line.
- */
+/** Applies the cure of each fault in turn. Returns `given` itself if it has no fault, and null if the cures lead to no valid line. */
 export function curedLine(given: LoadLine, site: Site, room: Room): LoadLine | null {
   let line = given
   for (let cures = 0; cures < CURES_MAX; cures++) {
@@ -141,7 +136,7 @@ function faultOf(line: LoadLine, site: Site, room: Room): Fault | null {
   return null
 }
 
-/** The phases with another operation in place of one, or without it. */
+/** Returns the cure that replaces `op` by `other` in all phases. Without `other`, or in a mix that has it already, `op` is only removed. */
 function replacing({ phases }: LoadLine, op: LoadOp, other?: LoadOp): Partial<LoadLine> {
   const changed = phases.map((phase) =>
     other === undefined || opsIn(phase).includes(other)
@@ -260,14 +255,14 @@ function* ofExisting(line: LoadLine, { kind, uris }: Site): Iterable<Fault> {
 function* ofEnds(line: LoadLine): Iterable<Fault> {
   const { phases, once } = line
   for (const mix of phases.filter((phase) => phase.length > 1 && runsOnce(phase, line))) {
-    const apart = { phases: phases.flatMap((phase) => (phase === mix ? opsIn(mix).map(phaseOf) : [phase])) }
-    if (!once) yield { why: `${phaseText(mix)} only removes, so it runs once, and can't have weights`, cure: apart }
+    const asPhases = { phases: phases.flatMap((phase) => (phase === mix ? opsIn(mix).map(phaseOf) : [phase])) }
+    if (!once) yield { why: `${phaseText(mix)} only removes, so it runs once, and can't have weights`, cure: asPhases }
 
     // `put,get` without weights was probably meant as two phases.
     const hasWeights = mix.some(({ weight }) => weight !== 1)
     yield {
       why: `--once can't keep the shares of the mix ${phaseText(mix)}`,
-      cure: hasWeights ? { once: false } : apart,
+      cure: hasWeights ? { once: false } : asPhases,
     }
   }
 
@@ -299,8 +294,9 @@ function* ofLists(line: LoadLine, site: Site): Iterable<Fault> {
 
   // A plan also has a validation and a cleanup. The first comparison spares the translation of a huge line.
   const most = barrierLimits.stagesMax - 2
-  const ofPhase = neighbour === null ? 1 : 1 + combinationsOf(neighbour).length
-  const measured = line.phases.length * ofPhase * combinationsOf(line).length * (line.repeat ?? 1)
+  // A phase runs alone, and beside each combination of the neighbour.
+  const stagesOfPhase = neighbour === null ? 1 : 1 + combinationsOf(neighbour).length
+  const measured = line.phases.length * stagesOfPhase * combinationsOf(line).length * (line.repeat ?? 1)
   const countPrepares = (): number => stagesOfLine(line, site).filter(({ isMeasured }) => !isMeasured).length
   if (measured > most || measured + countPrepares() > most) {
     const why = `The phases, lists and --repeat make ${formatCount(measured)} measurements. With their prepares, a run can have ${most}`
@@ -385,7 +381,7 @@ function* ofDevice(line: LoadLine, { kind }: Site, room: Room): Iterable<Fault> 
       cure: withTargets(targets.map((one) => one.slice('file://'.length))),
     }
   }
-  // Only its host knows whether an --allow with another name means a device.
+  // An --allow may name a device by another path, which only its host can resolve. So this only counts them.
   const unnamed = targets.filter((one) => !allow.includes(one))
   if (write !== undefined && new Set(allow).size < targets.length) {
     const which = unnamed.length === 1 ? 'that device' : 'each of them'
@@ -547,6 +543,7 @@ function* ofSpace(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
 
   if (room.bytes != null && bytes > room.bytes) {
     const share = room.bytes / bytes
+    // The largest powers of two with which the line takes at most half of the room.
     const smaller = size.map((one) => 2 ** Math.max(0, Math.floor(Math.log2((share * one) / 2))))
     if (hasFileForEachJob(line, site) && !isSizeSet) {
       const why = `A file for each job needs ${formatBytes(bytes)}, but ${usableText(room.bytes, room.keptBytes)}`

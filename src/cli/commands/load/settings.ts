@@ -1,6 +1,6 @@
 /**
  * Expands and checks the `--set` of `paceline load`. Its user hasn't seen the plan, so a key goes to all stages or workload entries that
- * take it. A "place" is the start of a key's full path, such as `stages."get".workload.1.`. Pure.
+ * take it. A prefix is the start of a key's full path, such as `stages."get".workload.1.`. Pure.
  */
 
 import { opsOfKey } from '../../../plan/language/schema-storage.ts'
@@ -21,6 +21,7 @@ const OPERAND_KEYS: ReadonlyMap<string, string> = new Map([
   ['weight', 'a phase such as get:70,put:30'],
 ])
 
+/** The keys of a stage. ENTRY_KEYS has those of an entry of its workload. */
 const STAGE_KEYS = [
   'workload',
   'io_rate',
@@ -58,17 +59,19 @@ export function settingsOf(line: LoadLine, stages: readonly TranslatedStage[], w
     const [first = ''] = key.split('.')
 
     checkSetting(key, word, line)
-    // The translation has put it after the path of each target.
+    // With several targets, the plan has the path already, after that of each target.
     if (key === 'path' && line.otherTargets.length > 0) return []
-    if (PART_KEYS.includes(key) && getsInParts(line)) return placesOfParts(line, stages).map((place) => place + word)
-    if (key === 'reserve') return placesOfReserve(stages).map((place) => place + word)
-    if (!STAGE_KEYS.includes(first) && !ENTRY_KEYS.includes(first)) return word
+    if (PART_KEYS.includes(key) && getsInParts(line))
+      return prefixesOfParts(line, stages).map((prefix) => prefix + word)
+    if (key === 'reserve') return prefixesOfReserve(stages).map((prefix) => prefix + word)
+    const isKeyOfPlan = !STAGE_KEYS.includes(first) && !ENTRY_KEYS.includes(first)
+    if (isKeyOfPlan) return word
 
-    const places = stages.flatMap((stage) =>
-      placesOf(first, stage).map((place) => `stages."${stage.keys.name}".${place}`),
+    const prefixes = stages.flatMap((stage) =>
+      prefixesInStage(first, stage).map((prefix) => `stages."${stage.keys.name}".${prefix}`),
     )
-    if (places.length === 0) throw usageError(`--set ${key}: has no effect, because no phase of this line takes it`)
-    return places.map((place) => place + word)
+    if (prefixes.length === 0) throw usageError(`--set ${key}: has no effect, because no phase of this line takes it`)
+    return prefixes.map((prefix) => prefix + word)
   })
 }
 
@@ -76,7 +79,7 @@ function makesEmptyFiles({ keys }: TranslatedStage): boolean {
   return keys.ensure_objects?.some(({ fill }) => fill === 'none') === true
 }
 
-function placesOfReserve(stages: readonly TranslatedStage[]): string[] {
+function prefixesOfReserve(stages: readonly TranslatedStage[]): string[] {
   const prepares = stages.filter(makesEmptyFiles)
   if (prepares.length === 0) {
     throw usageError(
@@ -94,8 +97,11 @@ export function getsInParts(line: LoadLine): boolean {
   return getsWholeObjects && valueSet(line, 'part_size') !== undefined
 }
 
-/** Each get, and the top of the plan for puts. A line without puts may have ranges that would be too small for the parts of its prepare. */
-function placesOfParts({ phases }: LoadLine, stages: readonly TranslatedStage[]): string[] {
+/**
+ * Returns the prefix of each get. Puts take the size of their parts from the top of the plan, whose prefix is empty. A line without puts
+ * leaves the top alone, because parts that suit its gets may be too small for the puts of its prepare.
+ */
+function prefixesOfParts({ phases }: LoadLine, stages: readonly TranslatedStage[]): string[] {
   const gets = stages.flatMap(({ keys: { name, workload = [] } }) =>
     workload.flatMap(({ op }, at) => (op === 'get' ? `stages."${name}".workload.${at + 1}.` : [])),
   )
@@ -108,7 +114,7 @@ function checkSetting(key: string, word: string, line: LoadLine): void {
     throw usageError(`--set ${key}: ${why}`)
   }
 
-  // No flag says that hosts share a device which has no ID to prove it.
+  // --not-shared can only set this key to false. Hosts that share a device without an ID need true, so --set may say that.
   const saysShared = key === 'distributed.shared_filesystem' && /=\s*true\s*$/.test(word) && !notShared
   const conflict = saysShared ? null : conflictOf(key)
   if (conflict !== null) refuse(conflict)
@@ -131,8 +137,8 @@ function conflictOf(key: string): string | null {
   return null
 }
 
-/** The starts of the key's paths within a stage. */
-function placesOf(key: string, { keys, isMeasured, isOfNeighbour }: TranslatedStage): string[] {
+/** Returns the prefixes of a key within a stage: an empty one for a key of the stage itself, and none if the stage doesn't take the key. */
+function prefixesInStage(key: string, { keys, isMeasured, isOfNeighbour }: TranslatedStage): string[] {
   if (isOfNeighbour || (!isMeasured && !DATA_KEYS.includes(key))) return []
   if (STAGE_KEYS.includes(key)) return ['']
   if (keys.workload === undefined) return keys.ensure_objects?.map((_, at) => `ensure_objects.${at + 1}.`) ?? []
@@ -148,10 +154,7 @@ function takes(entry: Keys, key: string): boolean {
   return opsOfKey[key]?.includes(op) ?? true
 }
 
-/**
- * Tells whether the line has a `--set` key that may change what it stores, such as `size` or `stages`. Then the user is shown what the plan
- * writes, instead of the line's own announcement.
- */
+/** Tells whether a `--set` key, such as `size`, may change what the line stores. The plan's announcement then replaces the line's. */
 export function changesWrites({ set }: LoadLine): boolean {
   const keys =
     /^\s*(stages|workload|steps|(min_|max_)?size|before|during|distributed|skip|offset|cleanup_run|left_behind)\b/

@@ -1,53 +1,27 @@
-/**
- * Finds out where a line works: what its targets are, how many agents start, under which paths the plan names them (the `Site`), and how
- * much room they have.
- */
+/** Finds out where a line works: what its targets are, how many agents start, and under which paths the plan names them (the `Site`). */
 
-import { opendir, stat } from 'node:fs/promises'
-import path from 'node:path'
-import { checkOwnFile, reclaimSpaceIn, unsupportedOps } from '../../../io/mod.ts'
 import { hasRange } from '../../../plan/language/ranges.ts'
-import { inputError, usageError } from '../../../shared/errors.ts'
+import { usageError } from '../../../shared/errors.ts'
 import { plural } from '../../../shared/format.ts'
-import { IoError } from '../../../shared/io-errors.ts'
 import { supports } from '../../../shared/schemes.ts'
 import { bucketFault } from '../../../work/bucket-names.ts'
-import { isMark } from '../../../work/objects/ownership.ts'
 import { isSlurmTask } from '../../arguments/where.ts'
 import { readHostList } from '../../launch/remote/host-list.ts'
 import { askAboutJob } from '../../launch/slurm/ask.ts'
 import { listedHosts } from '../../launch/ssh/maker.ts'
-import { whileAnswering } from '../../session/mounts.ts'
 import { ownFolderIn } from '../../session/own-folders.ts'
-import { badTarget, checkLocalDevice, chooseTarget, deviceUri, type Target, writableDisk } from '../own-target.ts'
-import { contentsOf } from './data-set.ts'
-import {
-  changesNothing,
-  isOnBlocks,
-  type LoadLine,
-  lineText,
-  opsIn,
-  type Place,
-  plainOp,
-  type Site,
-  targetsOf,
-  valueSet,
-} from './line.ts'
+import { badTarget, chooseTarget, deviceUri, type Target } from '../own-target.ts'
+import { isOnBlocks, type LoadLine, opsIn, type Place, type Site, targetsOf } from './line.ts'
 import { lineOfNeighbour } from './neighbour.ts'
-import type { Room } from './refusals.ts'
 import { checkNeighbourTarget, checkTargets } from './several-targets.ts'
 
-/** Of Slurm and Kubernetes. */
+/** The agents that Slurm and Kubernetes start by default. */
 const USUAL_AGENTS = 3
-
-/** A look at this many files finds most foreign ones before the start. The agents look at all. */
-const FILES_CHECKED = 1000
-const SECTOR_BYTES_MIN = 512
 
 /** The flags of the `paceline run` that a line stands for. */
 type Run = Target['command']
 
-/** They all have the same command. */
+/** The targets of a line. They all have the same `command`. */
 export type Targets = readonly [Target, ...Target[]]
 
 /**
@@ -55,7 +29,7 @@ export type Targets = readonly [Target, ...Target[]]
  * agents that will be started. `neighbour`: the target of `--beside`, which is the first target unless it names another. Writes nothing.
  */
 export async function chooseTargets(line: LoadLine): Promise<{ targets: Targets; neighbour: Target; agents: number }> {
-  // The text of the plan will have what --set and --no-cleanup say.
+  // The flags of the run. It gets no --set and --no-cleanup, because the text of the plan will have what they say.
   const flags = {
     ...line,
     agents: line.agents && Math.max(...line.agents),
@@ -103,7 +77,7 @@ async function withAgentsCounted(command: Run): Promise<{ command: Run; agents: 
     throw usageError(`--agents: ${agents} is more than the ${plural(hosts.length, 'host')} of this line. ${advice}`)
   }
 
-  // The file may be a pipe, which can only be read once.
+  // The command gets the hosts as a list, because --hosts-file may be a pipe, which can only be read once.
   const used = agents < hosts.length ? hosts.slice(0, agents).join() : (command.hosts ?? hosts.join())
   return { command: { ...command, hosts: used, hostsFile: null, agents: null }, agents }
 }
@@ -114,9 +88,7 @@ export function uriOf(line: LoadLine, { kind, place }: Target): string {
   return `${/^(file|direct):\/\//.exec(line.target)?.[0] ?? ''}${place.replace(/\/+$/, '')}/`
 }
 
-/**
- * Returns the URI at which the line works in a target: the run's new subfolder, or the target itself for a device and with `--existing`.
- */
+/** Returns the URI at which the line works: the run's new subfolder, or the target itself for a device and with `--existing`. */
 export function ownPlace(line: LoadLine, target: Target): string {
   const uri = uriOf(line, target)
   return target.kind === 'device' || line.existing ? uri : `${ownFolderIn(uri, target.command.runId)}/`
@@ -127,15 +99,13 @@ export function dataSetIn(line: LoadLine, target: Target): string {
   return `${uriOf(line, target)}${line.data}/`
 }
 
-/**
- * Returns what the translation into a plan must know besides the line: the kind of storage, the URIs and paths to work in, and the number
- * of agents. Throws for a wrong bucket or wrong gateways.
- */
+/** Returns the kind of storage, the URIs and paths to work in, and the number of agents. Throws for a wrong bucket or wrong gateways. */
 export function siteOf(line: LoadLine, targets: Targets, agents: number, neighbour = targets[0]): Site {
   const site = siteOfTargets(line, targets, agents)
   if (line.beside === null) return site
 
   if (neighbour.kind === 'objects') checkBucket(neighbour)
+  // The neighbour works in the main load's folder (`isInTarget`), or in a folder of its own, which the plan must name in full.
   const folder = ownPlace(line.beside.target === null ? line : lineOfNeighbour(line, line.beside), neighbour)
   const isInTarget = targets.length === 1 && folder === ownPlace(line, targets[0])
   const own = isInTarget ? (site.places[0]?.own ?? '') : folder
@@ -177,7 +147,7 @@ function siteOfTargets(line: LoadLine, targets: Targets, agents: number): Site {
     return { kind, agents, uris, places }
   }
 
-  // The slash in front lets comparisons recognize the folder of a run.
+  // With an empty parent, the name of the subfolder begins with a slash. Comparisons recognize the folder of a run by that.
   const own = line.data === null ? '' : `${ownFolderIn('', command.runId)}/`
   const places: Place[] = [{ name: null, own, kept: `${line.data}/` }]
   const gateways = kind === 'objects' ? (line.endpoint ?? []) : []
@@ -187,6 +157,7 @@ function siteOfTargets(line: LoadLine, targets: Targets, agents: number): Site {
 /** A target's name becomes that of its workload entries, whose length is limited. */
 const NAME_CHARS_MAX = 80
 
+/** Returns the name of a target in the results: as typed, without its scheme and its last slashes. A long one becomes "2:…END". */
 function nameOf(typed: string, at: number): string {
   const name = typed.replace(/^(file|direct):\/\//, '').replace(/(?<=.)\/+$/, '')
   return name.length <= NAME_CHARS_MAX ? name : `${at + 1}:…${name.slice(4 - NAME_CHARS_MAX)}`
@@ -215,112 +186,4 @@ function urisThroughGateways(uri: string, gateways: readonly string[]): string[]
   return urls.map(({ protocol, hostname, port }) =>
     uri.replace('://', `://${hostname}:${port || (protocol === 'https:' ? 443 : 80)}/`),
   )
-}
-
-/**
- * Probes the targets on this machine, and returns the limits that hold for all of them: free space and inodes, the sector size, and
- * unsupported operations. Throws if a folder or a device of this machine can't be used. The agents check other storage themselves.
- */
-export async function roomOf(line: LoadLine, targets: Targets, neighbour: Target): Promise<Room> {
-  const rooms: TargetRoom[] = []
-  for (const target of targets) rooms.push(await roomIn(line, target))
-
-  const beside = line.beside && (await roomIn(lineOfNeighbour(line, line.beside), neighbour))
-
-  // Folders on one file system divide its space.
-  const leastOf = (key: 'bytes' | 'files'): number | null => {
-    const shares = rooms.flatMap(({ volume, [key]: free }) => {
-      const sharers = volume === undefined ? 1 : rooms.filter((room) => room.volume === volume).length
-      return free == null ? [] : Math.floor(free / sharers)
-    })
-    return shares.length === 0 ? null : Math.min(...shares)
-  }
-  return {
-    bytes: leastOf('bytes'),
-    files: leastOf('files'),
-    keptBytes: Math.max(0, ...rooms.map(({ keptBytes = 0 }) => keptBytes)),
-    sectorBytes: Math.max(SECTOR_BYTES_MIN, ...rooms.map(({ sectorBytes = 0 }) => sectorBytes)),
-    lacks: rooms.flatMap(({ lacks = [] }) => lacks),
-    hasDataSet: rooms.some(({ hasDataSet }) => hasDataSet),
-    ...(beside && { neighbour: { ...beside, isShared: rooms.some(({ volume }) => volume === beside.volume) } }),
-  }
-}
-
-/** Makes the folders of this machine report the space of deleted files. Returns whether any of them may have more room now. */
-export async function reclaimSpaceOf(targets: readonly Target[]): Promise<boolean> {
-  const folders = new Set(targets.flatMap(({ kind, isHere, place }) => (kind === 'files' && isHere ? place : [])))
-  let mayHaveMore = false
-  for (const folder of folders) if (await reclaimSpaceIn(folder)) mayHaveMore = true
-  return mayHaveMore
-}
-
-interface TargetRoom extends Room {
-  /** The number of its file system. */
-  readonly volume?: number
-}
-
-async function roomIn(line: LoadLine, { kind, place, isHere }: Target): Promise<TargetRoom> {
-  const onlyReads = opsIn(...line.phases).every(changesNothing)
-  if (!isHere || kind === 'objects') return {}
-  if (kind === 'device') return checkLocalDevice(place, onlyReads ? [] : line.allow)
-
-  if (line.existing) {
-    await checkExists(line, place)
-    if (onlyReads) return {}
-    if (valueSet(line, 'path') === undefined) await whileAnswering(place, checkFirstFiles(line, place))
-  }
-
-  const disk = await writableDisk('load', place, 'Name a folder, or read this file with --existing', line.set)
-  // If no file can be written, the validation says why.
-  const trying = unsupportedOps(place, opsIn(...line.phases).map(plainOp)).catch(() => [])
-  return {
-    bytes: disk.usableBytes,
-    files: disk.usableFiles,
-    keptBytes: disk.keptBytes,
-    lacks: await whileAnswering(place, trying),
-    volume: (await whileAnswering(place, stat(place))).dev,
-    hasDataSet: await hasDataSet(line, place),
-  }
-}
-
-async function hasDataSet({ data }: LoadLine, place: string): Promise<boolean> {
-  if (data === null) return false
-
-  const looking = stat(path.join(place, data)).catch(() => null)
-  const found = await whileAnswering(place, looking)
-  if (found?.isDirectory() === false)
-    throw badTarget('load', place, `${data} isn't a folder. Choose another name for --data`)
-  return found !== null
-}
-
-async function checkExists(line: LoadLine, place: string): Promise<void> {
-  const looking = stat(place).catch(({ code }: NodeJS.ErrnoException) => {
-    throw badTarget('load', place, `this folder can't be found (${code}). Correct its name, or mount its file system`)
-  })
-  if ((await whileAnswering(place, looking)).isDirectory()) return
-  if (line.otherTargets.length > 0)
-    throw badTarget('load', place, "it isn't a folder. Name its folder, and add --set path=NAME")
-
-  const allow = line.allow.map((one) => (path.resolve(one) === place ? path.dirname(place) : one))
-  const inFolder = {
-    ...line,
-    allow,
-    target: path.dirname(line.target),
-    set: [...line.set, `path=${path.basename(place)}`],
-  }
-  throw badTarget('load', place, `it isn't a folder\nThis line would work:\n${lineText(inFolder)}`)
-}
-
-/** Throws if one of the first files in the folder isn't Paceline's own, because the line would overwrite it. */
-async function checkFirstFiles(line: LoadLine, place: string): Promise<void> {
-  let seen = 0
-  try {
-    for await (const entry of await opendir(place, { recursive: true })) {
-      if (entry.isFile() && !isMark(entry.name)) checkOwnFile(path.join(entry.parentPath, entry.name), contentsOf(line))
-      if (++seen === FILES_CHECKED) return
-    }
-  } catch (error) {
-    // The agents report a folder that can't be read.
-    if (error instanceof IoError && error.code === 'NOT_ALLOWED') throw inputError('BAD_TARGET', error.message)
-  }
 }

@@ -1,6 +1,12 @@
 /**
- * Turns the phases of a line into stages, with the prepares that they need. It follows which objects and folders each phase leaves for the
- * next. `load-keys.ts` has the keys that don't depend on that. Pure.
+ * Turns the phases of a line into stages, with the prepares that they need. `load-keys.ts` has the keys that don't depend on the data.
+ * Pure.
+ *
+ * A phase works on what the phases before it have left. In `put get delete get`, the first get reads the objects of the put, and the second
+ * gets a prepare, because the delete has taken them. So each phase goes through three steps, in `addPhase`:
+ * 1. `#preparesFor` chooses its objects and folders, and prepares those that are missing.
+ * 2. `#measure` writes its stage.
+ * 3. `#forgetRemoved` drops what it has deleted.
  */
 
 import type { Amount } from '../../../plan/kinds/kind.ts'
@@ -72,13 +78,10 @@ interface Stock {
 /** For a device, and for existing objects. */
 const NO_STOCK: Stock = { folder: '', origin: 'put' }
 
-/** The prepared objects that all later passes can use, by their size and whether they are kept. */
+/** The prepared objects that later passes can use again. The key is their origin and their size: "kept 4096". */
 export type Shelf = Map<string, Stock & { readonly count: number }>
 
-/**
- * Returns the stages of a `paceline load` plan: for each pass (one run through all phases of the line), one measured stage per phase, after
- * the prepares that it needs. Later passes reuse prepared objects.
- */
+/** Returns a measured stage for each phase of each pass, after the prepares that it needs. Later passes reuse prepared objects. */
 export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes): TranslatedStage[] {
   const shelf: Shelf = new Map()
   return passes.flatMap((pass) => {
@@ -129,6 +132,7 @@ export class StageWriter {
     if (this.#line.existing) return []
     if (this.#site.kind === 'device') return at === 0 ? this.#fillDevice() : []
 
+    // A phase that only creates needs nothing, and later phases use what it has made.
     if (ops.every(makes)) {
       this.#madeLast = ops.includes('put') ? 'objects' : 'folders'
       if (ops.includes('put')) this.#objects = { folder: this.#newFolder('data'), origin: 'put' }
@@ -137,8 +141,9 @@ export class StageWriter {
     }
 
     const onObjects = ops.filter((op) => !makes(op) && !this.#usesFolders(op))
-    const takesAway = onObjects.some((op) => removes(op) || op === 'rename')
-    const origin = this.#line.data === null || takesAway ? 'prepared' : 'kept'
+    const removesOrRenames = onObjects.some((op) => removes(op) || op === 'rename')
+    // A phase that removes or renames objects must leave the data set alone, so it gets prepared ones. Those of a put suit any phase.
+    const origin = this.#line.data === null || removesOrRenames ? 'prepared' : 'kept'
     const hasObjects = this.#objects?.origin === origin || this.#objects?.origin === 'put'
 
     const ofObjects = onObjects.length > 0 && !hasObjects ? this.#prepareObjects(at, origin) : []
@@ -146,7 +151,10 @@ export class StageWriter {
     return [...ofObjects, ...ofFolders]
   }
 
-  /** Beside a get, deletes only take from one half. Later phases go on with the rest of a put, but a prepare must give them --count. */
+  /**
+   * Forgets the objects and folders that the phase has deleted. In a mix with reads, deletes only take from one half of the objects. Later
+   * phases then go on with the rest if a put has made them. Prepared objects are replaced, because a prepare must provide all of --count.
+   */
   #forgetRemoved(ops: readonly LoadOp[]): void {
     const sparesHalf = ops.some((op) => !removes(op) && !makes(op) && !listsNames(op) && !this.#usesFolders(op))
     const staysInUse = sparesHalf && this.#objects?.origin === 'put'
@@ -165,17 +173,20 @@ export class StageWriter {
     return op === 'mkdir' || op === 'rmdir' || (this.#madeLast === 'folders' && (op === 'stat' || op === 'rename'))
   }
 
-  /** Takes the phase's objects from the shelf, and returns a prepare if some are missing there. */
+  /**
+   * Chooses the phase's objects. Returns no stage if the shelf has exactly those, and otherwise a prepare that adds to a smaller stock or
+   * makes a new one. Empty files are used up by their first write, so they never go on the shelf.
+   */
   #prepareObjects(at: number, origin: 'prepared' | 'kept'): TranslatedStage[] {
     const { notShared, duration, size } = this.#line
     const { agents, places } = this.#site
     const isKept = origin === 'kept'
-    const isSparse = !isKept && this.#writesNewFiles(at)
+    const areEmpty = !isKept && this.#getsEmptyFiles(at)
     const count = notShared ? countOfAgent(this.#pass, this.#site) : (this.#line.count ?? 0)
 
     // A phase uses all objects in its folder, so a larger stock is of no use.
     const key = `${origin} ${size}`
-    const shelved = isSparse ? undefined : this.#shelf.get(key)
+    const shelved = areEmpty ? undefined : this.#shelf.get(key)
     const earlier = shelved !== undefined && shelved.count <= count ? shelved : undefined
     if (earlier?.count === count) {
       this.#objects = earlier
@@ -185,9 +196,9 @@ export class StageWriter {
     const folder = earlier?.folder ?? (isKept ? keptFolderOf(this.#line) : this.#newFolder('data'))
     const stock = { folder, origin, count }
     this.#objects = stock
-    if (!isSparse) this.#shelf.set(key, stock)
+    if (!areEmpty) this.#shelf.set(key, stock)
 
-    const set = { count, ...this.#sizeKey(), ...(isSparse && { fill: 'none' }) }
+    const set = { count, ...this.#sizeKey(), ...(areEmpty && { fill: 'none' }) }
     const prepare = {
       keys: {
         ...this.#named('prepare'),
@@ -198,7 +209,7 @@ export class StageWriter {
         ensure_objects: places.map((place) => ({ base_uri: this.#baseOf(place, stock), ...set })),
       },
       stores: this.#amountOf((count - (earlier?.count ?? 0)) * (notShared ? agents : 1)),
-      mayStoreLess: isSparse && duration !== null && !wantsEmptyFiles(this.#line),
+      mayStoreLess: areEmpty && duration !== null && !wantsEmptyFiles(this.#line),
       isKept,
     }
     return [prepare]
@@ -211,10 +222,10 @@ export class StageWriter {
   }
 
   /**
-   * A write with --once gets empty files, unless a read could then meet a hole. Timed writes get full ones: otherwise their first
-   * seconds would allocate blocks, and the rest wouldn't. With `--set reserve`, the line asks for that.
+   * Tells whether the phase begins with empty files. A write with --once does, unless a read could then meet a hole. Timed writes get full
+   * files: otherwise their first seconds would allocate blocks, and the rest wouldn't. With `--set reserve`, they get empty ones too.
    */
-  #writesNewFiles(at: number): boolean {
+  #getsEmptyFiles(at: number): boolean {
     const { phases, once, noCleanup } = this.#line
     const [phase = [], ...later] = phases.slice(at)
     if (!(once || wantsEmptyFiles(this.#line)) || !opsIn(phase).every(writesData)) return false
@@ -243,20 +254,25 @@ export class StageWriter {
     const firstRead = phases.findIndex((phase) => opsIn(phase).some(readsData))
     if (firstRead < 0 || !opsIn(...phases).some(writesData)) return []
     if (phases.slice(0, firstRead).some((phase) => this.#writesAll(phase))) return []
-    // An epoch only writes whole blocks.
+
+    // A pass only writes whole blocks, so the block must divide the size.
     let block = MIB
     while ((size?.[0] ?? MIB) % block !== 0) block /= 2
 
     const fill = deviceFill(shortSizeText(block), { epochs: 1 }, this.#sizeKey())
     const workload = this.#site.places.flatMap((place) =>
-      fill.workload.map((entry) => ({ ...entry, ...deviceIn(place), ...lanesIn(place) })),
+      fill.workload.map((entry) => ({ ...entry, ...deviceIn(place), ...laneGroupIn(place) })),
     )
     return [{ keys: { ...fill, ...this.#named('fill'), ...this.#setupLanes.ofFill(block), workload } }]
   }
 
   #prepareFolders(): TranslatedStage {
     const folder = this.#newFolder('folders')
-    const workload = this.#site.places.map((place) => ({ op: 'mkdir', path: place.own + folder, ...lanesIn(place) }))
+    const workload = this.#site.places.map((place) => ({
+      op: 'mkdir',
+      path: place.own + folder,
+      ...laneGroupIn(place),
+    }))
     const count = countOfAgent(this.#pass, this.#site)
 
     this.#folders = folder
@@ -289,7 +305,8 @@ export class StageWriter {
       isKept: used?.origin === 'kept',
       ...(used && { uses: { folder: used.folder, size: line.size?.[0], deletesAll: ops.every(removes) } }),
       isMeasured: true,
-      ...(line.once && ops.every(makes) && { stores: this.#madeOnce(ops), mayStoreLess: line.duration !== null }),
+      ...(line.once &&
+        ops.every(makes) && { stores: this.#amountOfSinglePasses(ops), mayStoreLess: line.duration !== null }),
     }
   }
 
@@ -315,7 +332,7 @@ export class StageWriter {
     const needsName = phaseOps.some((other) => other !== op && plainOp(other) === plainOp(op))
 
     return {
-      ...lanesIn(place),
+      ...laneGroupIn(place),
       ...(needsName && { name: place.name === null ? op : `${place.name} ${op}` }),
       op: isOnBlocks(op) ? plainOp(op) : op,
       ...(isOnDevice ? deviceIn(place) : { path: pathIn(place, stock) + this.#wildcardsOf(op, place) }),
@@ -333,13 +350,13 @@ export class StageWriter {
 
     // In a mix, new objects only join the others if deletes take them again.
     const remover = op === 'put' ? 'delete' : 'rmdir'
-    const staysApart = makes(op) && !phaseOps.every(makes) && !phaseOps.map(plainOp).includes(remover)
-    if (staysApart) return { folder: this.#newFolder('new'), origin: 'put' }
+    const needsOwnFolder = makes(op) && !phaseOps.every(makes) && !phaseOps.map(plainOp).includes(remover)
+    if (needsOwnFolder) return { folder: this.#newFolder('new'), origin: 'put' }
 
     return this.#usesFolders(op) ? { folder: this.#folders ?? '', origin: 'put' } : (this.#objects ?? NO_STOCK)
   }
 
-  /** Follows the folder in the path of an entry. */
+  /** Returns what follows the folder in a path: `*` for its objects, `**` for all existing ones below it, or nothing for the folder. */
   #wildcardsOf(op: LoadOp, { own }: Place): string {
     if (!this.#line.existing) return makes(op) || listsNames(op) || op === 'rmdir' ? '' : '*'
 
@@ -348,21 +365,21 @@ export class StageWriter {
     return valueSet(this.#line, 'path') ?? (listsNames(op) ? '' : '**')
   }
 
-  /** Nothing if steps set it. */
+  /** Returns the key `size`, or no key if the line has none, or steps set it. */
   #sizeKey(): Keys {
     const [size, ...others] = valuesOf('size', this.#line, this.#site)
     return size === undefined || others.length > 0 ? {} : { size }
   }
 
-  /** Each size has this many objects. */
+  /** Returns the amount of `count` objects of each size of the line. */
   #amountOf(count: number): Amount {
     const sizes = this.#line.size ?? []
     const size = sizeSet(this.#line)
     return { objects: count * sizes.length, bytes: count * (size === undefined ? sum(sizes) : meanBytes({ size })) }
   }
 
-  /** Each step and each run creates --count. */
-  #madeOnce(ops: readonly LoadOp[]): Amount {
+  /** Returns what a phase with --once creates: --count objects in each step and each repeat. */
+  #amountOfSinglePasses(ops: readonly LoadOp[]): Amount {
     const others = listsOf(this.#line).filter((flag) => flag !== 'size')
     const times = others.reduce((product, flag) => product * (this.#line[flag]?.length ?? 1), this.#line.repeat ?? 1)
 
@@ -376,8 +393,8 @@ export class StageWriter {
   }
 
   /**
-   * The name of a stage, and that of its sweep if it's another. `what` tells the loads of one word apart: different mixes are one
-   * sweep, as they are if each has its own line.
+   * Returns the name of a new stage, and that of its sweep if it differs. Stages are numbered for each `word`, and sweeps for each `what`.
+   * So two different mixes are the stages "mixed" and "mixed2", but one sweep, as they are if each has its own line.
    */
   #named(word: string, what = word): TranslatedStage['keys'] {
     const name = this.#name(word)
@@ -407,6 +424,6 @@ function deviceIn({ name, own }: Place): Keys {
 }
 
 /** Gives each of several targets its own lanes and rows. Lane groups that are named like a path count as one load on several targets. */
-function lanesIn({ name }: Place): Keys {
+function laneGroupIn({ name }: Place): Keys {
   return name === null ? {} : { name, lane_group: name.includes('/') ? name : `./${name}` }
 }

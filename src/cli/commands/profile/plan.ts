@@ -1,6 +1,10 @@
 /**
- * Writes the plan of `paceline profile` for a folder, a bucket or a raw device. `stages.ts` has chosen the stages and their times. This file
- * gives them their workloads, and divides the space among them. Pure.
+ * Writes the plan of `paceline profile` for a folder, a bucket or a raw device. `stages.ts` has chosen the stages and their times. This
+ * file gives them their workloads, and divides the space among them. Pure.
+ *
+ * - A filling stage puts objects until its time or its share of the space is used up. Later stages read or overwrite those.
+ * - A setup stage does the same without being a result, if `--only` has left out the filling stage whose data is needed.
+ * - A peak raises its queue depth step by step, to find the highest rate.
  */
 
 import { objectsMax } from '../../../plan/language/schema-storage.ts'
@@ -52,8 +56,8 @@ const SECTOR_BYTES = 512
 /** Few enough to stay open during random I/O. */
 const LARGE_FILES_MAX = 256
 /**
- * A large file has at most this many bytes for each second of its stage. The last files are finished after that stage's time, which then
- * takes twice as long at worst if the four lanes together write 48 MiB/s. Smaller files would be more than LARGE_FILES_MAX at 6 GiB/s.
+ * Limits the size of a large file by the seconds of its stage, because the last files are finished after that time. At 48 MiB/s, the stage
+ * takes twice as long at worst. With a lower limit, 6 GiB/s would give more than LARGE_FILES_MAX files.
  */
 const LARGE_BYTES_PER_SECOND = 24 * MIB
 /** Few enough to be deleted within seconds. A stage of `--only` has no such limit. */
@@ -171,10 +175,7 @@ function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[]
   return [...setups, ...measured]
 }
 
-/**
- * Jobs keep to their own files, and their writes to one file don't wait for each other. The peaks of reads reach their depth without jobs,
- * and their lanes can then share a few threads.
- */
+/** Jobs keep to their own files, so their writes don't wait for each other. Peaks of reads need none, and can then share a few threads. */
 function hasJobs(name: StageName): boolean {
   return !isPeak(name) || !onlyReads(name)
 }
@@ -192,13 +193,13 @@ function syncOf(name: StageName, isBuffered: boolean): Keys {
 function blockOp(name: StageName, { blockSize }: ProfileLoad): Keys {
   return {
     op: onlyReads(name) ? 'read' : 'write',
-    block_size: sizeText(blockSize ?? (isLarge(name) ? MIB : 4 * KIB)),
-    ...(isLarge(name) && { pattern: 'sequential' }),
+    block_size: sizeText(blockSize ?? (hasLargeBlocks(name) ? MIB : 4 * KIB)),
+    ...(hasLargeBlocks(name) && { pattern: 'sequential' }),
     ...(name === 'sync' && { sync: true }),
   }
 }
 
-function isLarge(name: StageName): boolean {
+function hasLargeBlocks(name: StageName): boolean {
   return name.startsWith('sequential-') || name === 'peak-read' || name === 'peak-write'
 }
 
@@ -222,13 +223,13 @@ function stagesOnObjects(durations: Durations, settings: ProfileSettings): Keys[
     }
 
     const isRanged = name === 'peak-read' && settings.blockSize == null && largeSize(settings) > MIB
-    const path = isLarge(name) ? 'large/*' : 'random/*'
+    const path = hasLargeBlocks(name) ? 'large/*' : 'random/*'
     return [{ ...stage, workload: [{ op: 'get', path, ...(isRanged && { range_size: '1MiB' }) }] }]
   })
   return [...setups, ...measured]
 }
 
-/** What these stages put. They divide the whole space. */
+/** Returns what each of these stages puts into a bucket. Their shares are scaled, so that together they get the whole space. */
 function fillingsOf(names: readonly StageName[], settings: ProfileSettings): Map<StageName, Filling> {
   const all: [StageName, Filling][] = [
     ['sequential-write', { path: 'large/', size: largeSize(settings), share: 3 / 4 }],
@@ -248,12 +249,18 @@ function fillingsOf(names: readonly StageName[], settings: ProfileSettings): Map
   )
 }
 
-/** Google allows one write per second to each name, and that rule would be the peak. */
+/** Tells whether `peak-write` puts the same names again and again. Google allows one write per second to a name, which would be the peak. */
 function replacesObjects(target: string): boolean {
   return isRemote(target) && schemeOf(target) !== 'gs'
 }
 
-/** Returns `peak-write` for a bucket, perhaps after a prepare. If it can, it replaces its objects, so that its steps fit into the space. */
+/**
+ * Returns `peak-write` for a bucket, perhaps after a prepare. Its steps must fit into the space, so it takes the first way that is
+ * possible:
+ * 1. Each lane replaces an object of its own.
+ * 2. The lanes replace the objects of a small prepared tree.
+ * 3. If objects can't be replaced, each step puts new ones into its share of the space.
+ */
 function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
   const depths = depthsOf('peak-write', settings)
   const objects = { path: 'peak/', size: settings.blockSize ?? MIB, share: 1 }
@@ -262,6 +269,7 @@ function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
 
   const put = { op: 'put', path: objects.path, size: sizeText(objects.size) }
   const fitting = countOf(objects, settings)
+  // A bucket with versions keeps what is replaced. There, `versioned_tasks` ends each step when it has used its share of the `free` objects.
   const bounded = (free: number): Keys => ({
     ...stage,
     type: 'hybrid',
@@ -281,10 +289,10 @@ function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
   return [tree, { ...bounded(fitting - prepared), workload: [put] }]
 }
 
-/** The stages whose data `names` need, and don't create themselves. */
+/** Returns the filling stages that `names` lack, although they need their data. Each becomes a setup stage. */
 function setupsFor(names: readonly StageName[], { target }: ProfileSettings): StageName[] {
   if (isRemote(target)) {
-    const makers = names.filter(onlyReads).map((name) => (isLarge(name) ? 'sequential-write' : 'random-write'))
+    const makers = names.filter(onlyReads).map((name) => (hasLargeBlocks(name) ? 'sequential-write' : 'random-write'))
     return [...new Set(makers)].filter((name) => !names.includes(name))
   }
 
@@ -346,13 +354,17 @@ function countOf({ size, share }: Filling, { target, bytes, files, only }: Profi
   }
 
   const countMax = size < MIB && only == null ? SMALL_FILES_MAX : objectsMax
-  return Math.max(1, Math.floor(Math.min(fitting, countMax, (files ?? Number.POSITIVE_INFINITY) / 2)))
+  const halfOfInodes = (files ?? Number.POSITIVE_INFINITY) / 2
+  return Math.max(1, Math.floor(Math.min(fitting, countMax, halfOfInodes)))
 }
 
-/** For example, 16 MiB with 4 GiB of space, and 1800 MiB with 2 TiB and a stage of 75 s. */
+/** Returns the size of a large file or object, in whole MiB: 16 MiB with 4 GiB of space, and 1800 MiB with 2 TiB and a stage of 75 s. */
 function largeSize({ bytes, timeMs }: ProfileSettings): number {
-  const wanted = Math.min(bytes / LARGE_FILES_MAX, (LARGE_BYTES_PER_SECOND * TIME_SHARES.filling * timeMs) / 1000)
-  const fitting = Math.min(bytes / 16, Math.max(16 * MIB, wanted))
+  const bySpace = bytes / LARGE_FILES_MAX
+  const byTime = (LARGE_BYTES_PER_SECOND * TIME_SHARES.filling * timeMs) / 1000
+  // It is at least 16 MiB, unless the space would then hold fewer than 16 files.
+  const wanted = Math.max(16 * MIB, Math.min(bySpace, byTime))
+  const fitting = Math.min(bytes / 16, wanted)
   return MIB * Math.max(1, Math.floor(fitting / MIB))
 }
 

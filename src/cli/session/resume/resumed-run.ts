@@ -1,4 +1,4 @@
-/** Turns the result folder of a plan that didn't finish into the next attempt. */
+/** Turns the result folder of a plan that didn't finish into the next attempt. Each start of a run is an attempt, with its own folder. */
 
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
@@ -39,7 +39,7 @@ import { describeRestoring } from './restoring.ts'
 
 /** The leader sends the note to each agent itself, and keeps all copies in memory meanwhile. */
 const COPIES_CHARS_MAX = 128 * 1024 * 1024
-/** An edition may be this much older than the end of its process. */
+/** An agent may have worked this much longer than its last interim report shows. */
 const UNSEEN_SECONDS = 2
 
 /** A run that may be resumed, as far as its folder shows. */
@@ -54,7 +54,7 @@ export interface Unfinished extends ReadAttempt {
 export interface ResumedRun {
   readonly plan: Plan
   readonly note: PlanNote
-  /** With all figures, which the note may lack. */
+  /** The finished iterations with all their figures, which the note may lack. */
   readonly past: Past
 }
 
@@ -63,10 +63,7 @@ interface Flags {
   readonly agents: number | null
 }
 
-/**
- * Reads the result folder of a run that is to be resumed. If the run can't be resumed with these flags, it throws a PacelineError that says
- * what to do instead.
- */
+/** Reads the result folder of a run that is to be resumed. Throws a PacelineError with advice if these flags can't resume it. */
 export async function readUnfinished(dir: string, { runId, agents }: Flags): Promise<Unfinished> {
   await checkAnswering(dir)
   const read = await readAttempt(dir)
@@ -111,7 +108,7 @@ async function planToResume(dir: string, hash: string | undefined): Promise<Plan
   return parsePlan(withInherited(stored, process.env), path.join(dir, 'plan.yaml'))
 }
 
-/** Somebody who repeats the same command after a second interruption would lose the second attempt. */
+/** Warns if this folder was resumed before. Repeating the same command after a second interruption would lose the second attempt. */
 async function tellLaterAttempt({ dir, id, summary }: Unfinished): Promise<void> {
   const out = path.dirname(path.resolve(dir))
   const names = (await readdir(out).catch(() => [])).filter((name) => name.startsWith(safeName(summary.run)))
@@ -146,7 +143,10 @@ function checkRepeatable({ dir, plan, summary }: Unfinished): void {
   if (why !== null) throw cannotResume(dir, why)
 }
 
-/** All agents leave if their command is killed. `run --attach` then takes the folder that knows most, and adds the agents' logs. */
+/**
+ * Tells whether the folder is that of one agent which the others went on without. The status alone doesn't show that, because all agents
+ * leave if their command is killed. `run --attach` then adds all their logs to one folder, which stands for the whole run.
+ */
 function isOfExcludedAgent(dir: string, { status, agents }: RunSummary): boolean {
   const logged = agents.filter((name) => existsSync(path.join(dir, agentFolder(name), 'events.jsonl')))
   return status === 'excluded' && 2 * logged.length <= agents.length
@@ -156,10 +156,7 @@ function tellDamaged(why: string): undefined {
   say(`warning: what only one former agent knew may be missing, because its folder is damaged: ${why}`)
 }
 
-/**
- * Returns the result folders among `folders` that belong to the same attempt as the unfinished run, each with its number of agreed barrier
- * decisions, the highest first. A folder whose decisions can't be read is left out, and the user is told.
- */
+/** Returns the `folders` of the run's attempt with their numbers of agreed decisions, the highest first. Warns of unreadable ones. */
 export async function ofSameAttempt(
   { id }: Unfinished,
   folders: readonly string[],
@@ -199,7 +196,7 @@ export async function withNewsOf(
   return newer
 }
 
-/** After a power cut, the folders of the agents may be damaged. `named` is whole. `all`: the furthest comes first. */
+/** Joins the folders of one attempt: the decisions of the furthest, and the reports of all. Any but `named` may be damaged. */
 async function readTogether(named: string, all: readonly string[]): Promise<{ furthest: string; read: ReadAttempt }> {
   const isReadable = (reading: Promise<unknown>): Promise<boolean> =>
     reading.then(Boolean, ({ message }: Error) => {
@@ -219,20 +216,18 @@ async function readTogether(named: string, all: readonly string[]): Promise<{ fu
   return { furthest, read: await readAttempt(furthest, others) }
 }
 
-/**
- * Returns the plan that goes on at the first unfinished iteration, and the note that brings the earlier results to its agents. Throws a
- * PacelineError if the results so far are too large.
- */
+/** Returns the plan that goes on at the first unfinished iteration, and the note with the earlier results. Throws if that is too large. */
 export function nextAttempt(unfinished: Unfinished, agentsOn?: Origin['agentsOn']): ResumedRun {
   const { dir, summary } = unfinished
   const origin = { ...unfinished.origin, agentsOn }
-  // A validation may have failed because a mount was missing.
+  // A run that ended in its validation may have lacked a mount, so its mounts prove nothing.
   const past = hasWorked(unfinished.plan, summary) ? unfinished.past : { ...unfinished.past, mounts: [] }
   const { agents, resumed = [] } = summary
   const ended = endedAttempt(unfinished)
   tellUnrepeatableNext(unfinished.plan, ended)
   const note = { origin, attempts: [...resumed, ended], agents }
 
+  // The earlier results get the rest of the note. If they don't fit, they go without their figures.
   const room = barrierLimits.noteCharsMax - 2 * JSON.stringify(note).length - Buffer.byteLength(unfinished.plan.yaml)
   const whole = packPast(past, Math.min(room, COPIES_CHARS_MAX / agents.length))
   const packed = whole ?? packPast(withoutFigures(past), room)
@@ -260,7 +255,7 @@ function describeBest(summary: RunSummary, ended: EndedAttempt): string {
   return `The best verdict that is still possible is ${inCapitals(verdict)}.${why}`
 }
 
-/** It is refused if a folder or a node shows that such a stage has begun. But not all of them may be in reach. */
+/** Warns if the agents may have begun a stage that can't be repeated, although no folder or node in reach shows that. */
 function tellUnrepeatableNext({ stages }: Plan, { sequence, interrupted, mayHaveGoneOn }: EndedAttempt): void {
   const next = stages[interrupted.at(-1)?.sequence ?? sequence]
   if (!mayHaveGoneOn || next === undefined || kinds[next.type].isUnrepeatable !== true) return
@@ -269,10 +264,7 @@ function tellUnrepeatableNext({ stages }: Plan, { sequence, interrupted, mayHave
   say(`warning: former agents may have begun the ${next.type} stage "${next.name}" unnoticed. ${advice}`)
 }
 
-/**
- * Returns the record that a resumed run keeps of this earlier attempt: how and where it ended, and what it had done in the interrupted
- * iterations.
- */
+/** Returns what a resumed run keeps of this attempt: how and where it ended, and what it had done in the interrupted iterations. */
 export function endedAttempt({
   dir,
   id,
@@ -302,11 +294,12 @@ export function endedAttempt({
   }
 }
 
+/** Returns whether an iteration tests the storage, and the most operations that it can do: infinite without a rate or a count. */
 function plannedWork({ workFor, validates, type, position }: PlanStage, { agents, stages }: RunSummary): PlannedWork {
-  const searched = stages.find(({ sequence }) => sequence === position)?.ioRate
+  const searchedRate = stages.find(({ sequence }) => sequence === position)?.ioRate
 
   const opsMaxOf = (agent: string): number => {
-    const { loads } = effectsOf(workFor(agent, agents, searched))
+    const { loads } = effectsOf(workFor(agent, agents, searchedRate))
     if (loads === undefined) return Number.POSITIVE_INFINITY
 
     const rates = new Set(loads.ops.map(({ rate = loads.rate }) => rate))

@@ -1,6 +1,9 @@
 /**
- * Translates a fio job into our line. Each function below handles one side of the load, and returns its words of the line, with notes on
- * where the two loads still differ. Pure.
+ * Translates a fio job into a line of `paceline load`. Each function below handles one side of the load, and returns its words of the line,
+ * with notes on where the two loads still differ.
+ *
+ * `job` has fio's options: `last` tells whether one was given, `typed` quotes it for a message, and `wrong` makes an error about it.
+ * `noLineFor` makes the error for a job that no line can express. Pure.
  */
 
 import { formatCount } from '../../../../shared/format.ts'
@@ -25,10 +28,7 @@ const SECTOR_BYTES = 512
 const LARGE_BLOCK_BYTES = 64 * 1024
 const NOTHING: Translated = { words: [], notes: [] }
 
-/**
- * Translates a fio job into the words that follow "paceline load", with notes on where the two loads still differ. Throws PacelineError
- * USAGE.
- */
+/** Returns the words that follow "paceline load", and the notes. Throws PacelineError USAGE. */
 export function translateJob(job: FioJob, place: FioPlace): Translated {
   const requests = requestsOf(job)
   const parts = [
@@ -142,22 +142,24 @@ function queueOf(job: FioJob, place: FioPlace, { isDirect, writes }: Requests): 
   const isBlocking = BLOCKING_ENGINES.includes(engine)
   if (!isBlocking && !QUEUEING_ENGINES.includes(engine)) throw noLineFor(job.typed('ioengine'))
 
-  const { most } = fileLanesLimit(isDirect || kind === 'device')
+  const { most: lanesMax } = fileLanesLimit(isDirect || kind === 'device')
+  // There are four depths: the one that was typed, the one that fio reaches, the one that matches it with whole jobs (`matchingDepth`),
+  // and ours, which must also fit into the lanes of an agent.
   const typedDepth = job.count('iodepth')
   const fioDepth = isBlocking || !isDirect ? 1 : typedDepth
-  const { jobs, depth: wanted } = queueOfTarget(place.jobs, fioDepth)
+  const { jobs, depth: matchingDepth } = queueOfTarget(place.jobs, fioDepth)
   const allJobs = jobs * targets.length
-  if (allJobs > most) throw noLineFor(`more than ${formatCount(most)} jobs: ${job.typed('numjobs')}`)
+  if (allJobs > lanesMax) throw noLineFor(`more than ${formatCount(lanesMax)} jobs: ${job.typed('numjobs')}`)
 
-  const depth = Math.min(wanted, Math.floor(most / allJobs))
+  const depth = Math.min(matchingDepth, Math.floor(lanesMax / allJobs))
   const fioInFlight = Math.round(place.jobs * targets.length * fioDepth)
   const notes: string[] = []
 
   if (fioDepth < typedDepth) notes.push(`The depth is 1 despite ${job.typed('iodepth')}: ${whyNoDepth(engine)}.`)
   if (allJobs * depth !== fioInFlight) {
     const ours =
-      depth < wanted
-        ? `one agent can have at most ${formatCount(most)}`
+      depth < matchingDepth
+        ? `one agent can have at most ${formatCount(lanesMax)}`
         : `equal shares for the targets give ${formatCount(allJobs * depth)}`
     notes.push(`fio has ${formatCount(fioInFlight)} requests in flight, but ${ours}.`)
   }
@@ -170,7 +172,7 @@ function queueOf(job: FioJob, place: FioPlace, { isDirect, writes }: Requests): 
   return { words: ['--jobs', String(jobs), '--depth', String(depth)], notes }
 }
 
-/** Whole jobs with about the same number of requests in flight: a third of 4 jobs at depth 24 is 2 jobs at depth 16. */
+/** Returns whole jobs with about the requests of `share` jobs of fio: a third of 4 jobs at depth 24 is 2 jobs at depth 16. */
 function queueOfTarget(share: number, depth: number): { jobs: number; depth: number } {
   const inFlight = Math.max(1, Math.round(share * depth))
   let jobs = Math.min(inFlight, Math.ceil(share))
@@ -200,12 +202,15 @@ function endOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   return { words, notes }
 }
 
-/** A mix of ours, of operations or of sizes, has no single pass. */
+/** Tells whether our line must run for a time: fio's job does, or it is a mix of operations or sizes, which has no single pass here. */
 function needsDuration({ isTimed, reads, writes, hasWeights }: Requests): boolean {
   return isTimed || (reads && writes) || hasWeights
 }
 
-/** Whether random requests use each block once before they repeat any. Our single pass does, and so does a job with a `shift`. */
+/**
+ * Matches the order of random requests. By default, fio uses each block once before it repeats any (`coversBlocks`). Our single pass does
+ * that too, and a timed line only with `shift=0`.
+ */
 function orderOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   const { isRandom, coversBlocks, reads, writes, hasWeights } = requests
   if (!isRandom) return NOTHING
@@ -216,7 +221,7 @@ function orderOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   }
   if (!coversBlocks) return NOTHING
 
-  // The entries of a mix would follow each other, in the same order.
+  // A mix can't have `shift`: its reads and writes, or its sizes, would go through the blocks in the same order.
   if (hasOwnBlocks(job, place) && !(reads && writes) && !hasWeights) return { words: ['--set', 'shift=0'], notes: [] }
   const note = 'fio uses each block once before it repeats any. Our choices are independent, as with --norandommap.'
   return { words: [], notes: [note] }
@@ -269,7 +274,8 @@ function syncOf(job: FioJob, requests: Requests): Translated {
 
   const mode = job.text('sync') ?? '0'
   if (!['0', 'none', '1', 'sync', 'dsync'].includes(mode)) throw job.wrong('sync', 'must be 0, 1, sync or dsync')
-  if (mode !== '0' && mode !== 'none') {
+  const opensForSync = mode !== '0' && mode !== 'none'
+  if (opensForSync) {
     return {
       words: ['--sync'],
       notes: ['fio opens its files for synchronous writes. We call fdatasync after each write.'],
