@@ -1,28 +1,27 @@
 /**
- * Arms the stages of one plan on this agent: it turns the decisions so far into this agent's work, and has the engine get that work ready.
- * It is created when the plan is proposed, and doesn't touch storage or write files before the plan starts.
+ * Holds what this agent needs to run one plan: the plan, the engine, and what the decisions so far have said. It is created when the plan is
+ * proposed, and doesn't touch storage or write files before the plan starts.
  *
- * The agent calls `ready` before it accepts the plan, `logOperations` at the start, `note` for each decision, and `arm` for each stage.
- * A process that joins a running plan or resumes one must first learn what it has missed. catch-up.ts does that, and `arm` waits for it.
+ * The agent calls `ready` before it accepts the plan, `logOperations` at the start, `note` for each decision, and `close` at the end. It gets
+ * each stage from `armer`.
  */
 
 import type { Decision, Member, PeerId, ReleaseDecision } from '../barrier/mod.ts'
-import { hold, idle, Lease, type LogFile, runAtOnce } from '../io/mod.ts'
+import { Lease, type LogFile, runAtOnce } from '../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage } from '../plan/mod.ts'
 import type { PlannedCommand } from '../plan/types.ts'
-import { attemptsBefore, firstSequenceOf, inWholeRun, pastOf } from '../results/mod.ts'
+import { firstSequenceOf, pastOf } from '../results/mod.ts'
 import { orElse } from '../shared/io-errors.ts'
 import type { Action } from '../work/timed-command.ts'
-import type { ArmedStage, Engine, StageResult } from '../work/types.ts'
+import type { Engine } from '../work/types.ts'
 import { CatchUp } from './catch-up.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { planOfSpec } from './control/submitted-plan.ts'
-import { makeUpContext, makeUpRun } from './make-up.ts'
+import { inheritedDecisions, isInherited, isResumed } from './earlier-attempts.ts'
 import { type NodeRules, type OpenPlan, openPlan } from './open-plan.ts'
 import type { Participant } from './own-parts.ts'
 import { PlanCourse, type RunStage } from './plan-course.ts'
-import { type StageOwner, withLastCount, withPlanRules } from './plan-rules.ts'
-import { withTimeLimit } from './time-limit.ts'
+import { StageArmer } from './stage-armer.ts'
 
 export interface AgentRuntimeOptions extends NodeRules, Pick<Participant, 'runId' | 'start' | 'sharesHost'> {
   readonly self: Pick<Member, 'peer' | 'name'>
@@ -37,78 +36,92 @@ export interface AgentRuntimeOptions extends NodeRules, Pick<Participant, 'runId
   readonly wires: Wires
 }
 
+/**
+ * How this process enters the plan:
+ * - `fresh`: at the start of a new plan. It has missed nothing.
+ * - `resumed`: at the start of a new attempt at an interrupted plan (`--resume`). It has missed the earlier attempts.
+ * - `returned`: while the plan runs, because it replaces a lost process or was cut off itself. It has missed all decisions so far.
+ */
+type Entry = 'fresh' | 'resumed' | 'returned'
+
+function entryOf({ self, start, wasMember }: AgentRuntimeOptions): Entry {
+  const isOnRoster = start.members.some(({ peer }) => peer === self.peer)
+  if (wasMember || !isOnRoster) return 'returned'
+  return isResumed(start) ? 'resumed' : 'fresh'
+}
+
 export class AgentRuntime {
+  /** The decision that starts the plan. */
   readonly start: Participant['start']
   /** This agent's name on the roster. It differs from the peer's own name if another peer has the same. */
   readonly agent: string
-  /** True if this process joins a running plan: it replaces a lost process, or was cut off itself. */
-  readonly isReturned: boolean
-  readonly isResumed: boolean
-  /** The first stage that this attempt runs. It is 1 unless the plan was resumed. */
+  readonly entry: Entry
+  /** The first stage that no earlier attempt has finished. It is 1 in a new plan. */
   readonly firstSequence: number
   /** The plan as all members read it. Undefined if this version can't read it: then every stage fails with the reason. */
   readonly plan: Plan | undefined
+  /** What the decisions so far say about the members, and about the steps that are left out. */
   readonly course: PlanCourse
+  /** Carries what the engine tells other agents during a stage, and hears from them. */
   readonly channelEnd: ChannelEnd
+  /** The leader's permission to use the storage. */
   readonly lease: Lease = new Lease()
+  /** Tells the engine what this process has missed, and restores the storage of a resumed plan. */
   readonly catchUp: CatchUp
-  readonly #self: StageOwner
+  readonly armer: StageArmer
   /** Resolves at the start of the plan, when there is a result folder. */
   readonly #logFile = Promise.withResolvers<LogFile>()
   /** The engine, and this agent's parts of the plan. Rejects if this agent can't run the plan. */
   readonly #open: Promise<OpenPlan>
-  /** The stage that was armed last. `key` has all that its arming depends on: if that changes, the stage is armed again. */
-  #armed: { readonly key: string; readonly stage: Promise<ArmedStage> } | undefined
-  /** The last make-up that this agent has helped in. It takes the place of its stage. */
-  #makeUp: { readonly sequence: number; readonly stage: Promise<ArmedStage> } | undefined
 
   constructor(options: AgentRuntimeOptions) {
-    const { self, start } = options
-    const member = start.members.find(({ peer }) => peer === self.peer)
+    const { self, start, runId, sharesHost, offsetMs, versionOf } = options
     this.start = start
-    this.agent = member?.name ?? self.name
-    this.isReturned = options.wasMember || member === undefined
-    this.isResumed = attemptsBefore(start.spec).length > 0
+    this.agent = start.members.find(({ peer }) => peer === self.peer)?.name ?? self.name
+    this.entry = entryOf(options)
     this.firstSequence = firstSequenceOf(start.spec)
     this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
     this.plan = orElse(() => planOfSpec(start.spec), undefined)
     this.course = new PlanCourse(start, this.plan)
 
-    const { agent, course, isReturned, lease } = this
-    const logFile: LogFile = async (name) => await (await this.#logFile.promise)(name)
-    const opening = { ...options, agent, course, isReturned, lease, logFile, channel: this.channelEnd.channel }
-    this.#self = opening
-    // Reading an unreadable plan again throws the reason.
-    this.#open = Promise.try(() => this.plan ?? planOfSpec(start.spec)).then((plan) => openPlan(plan, opening))
+    const participant: Participant = { runId, start, sharesHost, agent: this.agent, course: this.course }
+    this.#open = this.#openPlan(participant, options)
     this.#open.catch(() => {})
+    this.catchUp = new CatchUp({ ...participant, offsetMs }, this.#open, this.entry !== 'fresh')
+    this.armer = new StageArmer({ ...participant, lease: this.lease, versionOf }, this.plan, this.#open, this.catchUp)
 
-    const isBehind = this.isReturned || this.isResumed
-    this.catchUp = new CatchUp(opening, this.#open, isBehind)
-    if (this.firstSequence > 1) this.#noteEarlierAttempts()
-    if (!isBehind) void this.armAhead(1, start.members)
+    for (const decision of inheritedDecisions(start)) this.#record(decision)
+    if (this.entry === 'fresh') void this.armer.armAhead(1, start.members)
   }
 
-  /** Records the decisions of the earlier attempts, which the start of a resumed plan carries. */
-  #noteEarlierAttempts(): void {
-    const decided = { decision: this.start, unilateral: false, waitedMs: 0 }
-    for (const { decision } of inWholeRun(this.start, decided)) this.#record(decision)
+  /** Creates the engine for the plan. */
+  #openPlan(participant: Participant, options: AgentRuntimeOptions): Promise<OpenPlan> {
+    const { containment, ownPlan, endpoint, resultFolders } = options
+    const logFile: LogFile = async (name) => await (await this.#logFile.promise)(name)
+    const ofNode = { containment, ownPlan, endpoint, resultFolders }
+    const forEngine = { lease: this.lease, channel: this.channelEnd.channel, logFile }
+    const isReturned = this.entry === 'returned'
+
+    // Reading an unreadable plan again throws the reason.
+    const reading = Promise.try(() => this.plan ?? planOfSpec(this.start.spec))
+    return reading.then((plan) => openPlan(plan, { ...participant, ...ofNode, ...forEngine, isReturned }))
   }
 
   /**
-   * Resolves when this agent can accept the plan. If something has failed, the first stage reports why when it runs. `openSequence`: for an
-   * agent that comes back, the stage in which it will probably be admitted.
+   * Resolves when this agent can accept the plan. If something has failed, the first stage reports why when it runs. `runningSequence`: the
+   * stage that the others are in, in which a returned process will probably be admitted.
    */
-  async ready(openSequence = 0): Promise<void> {
-    if (this.isReturned) await this.#rehearse(Math.max(this.firstSequence, openSequence)).catch(() => {})
-    else if (this.isResumed) await this.#open.catch(() => {})
-    else await this.armAhead(1, this.start.members)
-  }
-
-  /** Arms a stage for practice, which starts threads, loads code and probes the storage. The arming after the admission is then quick. */
-  async #rehearse(sequence: number): Promise<void> {
-    const { parts, engine } = await this.#open
-    const { planned, work, context } = parts.partIn(sequence)
-    if (planned.before === undefined) await engine.arm(work, context)
+  async ready(runningSequence = 0): Promise<void> {
+    switch (this.entry) {
+      case 'fresh':
+        return await this.armer.armAhead(1, this.start.members)
+      case 'resumed':
+        // No stage can be armed before the storage is restored.
+        await this.#open.catch(() => {})
+        return
+      case 'returned':
+        return await this.armer.rehearse(Math.max(this.firstSequence, runningSequence)).catch(() => {})
+    }
   }
 
   /** Returns an iteration of the plan. Undefined if this version can't read the plan. */
@@ -121,14 +134,19 @@ export class AgentRuntime {
     return this.#open.then(() => describedOutline(this.plan as Plan, this.start.members)).catch(() => undefined)
   }
 
+  /** Tells whether the agents begin to restore the storage in this stage. They do that in stage 1 of a resumed plan. */
+  beginsRestoring(sequence: number): boolean {
+    return sequence === 1 && isResumed(this.start)
+  }
+
   /** Whether the agents wait for each other between the arming and the load. All of them get the same answer. */
   waitsUntilArmed(sequence: number): boolean {
-    // A resumed plan restores its storage in stage 1, and no load may begin before all agents have done that.
-    if (sequence === 1 && this.isResumed) return true
+    // No load may begin before all agents have restored the storage.
+    if (this.beginsRestoring(sequence)) return true
     return this.planned(sequence)?.waitsUntilArmed === true && this.course.reasonToSkip(sequence) === undefined
   }
 
-  /** Returns the names of the commands that the submitter runs during the stage. */
+  /** Returns the names of the commands that the submitter runs during the stage: those that name no agent in `on`. */
   submitterCommands(sequence: number): string[] {
     return (this.planned(sequence)?.during ?? []).flatMap(({ name, on }) => (on === null ? name : []))
   }
@@ -141,8 +159,8 @@ export class AgentRuntime {
   /** Records what a decision says about members, results and the steps to come. Call it for each decision, before the next stage runs. */
   note(decision: Decision): void {
     if (decision.kind === 'start') this.channelEnd.inherit(pastOf(decision.spec).states)
-    const isOfEarlierAttempt = this.firstSequence > 1 && decision.sequence < this.firstSequence
-    if (!isOfEarlierAttempt) this.#record(decision)
+    // The constructor has recorded the inherited ones.
+    if (!isInherited(decision, this.start)) this.#record(decision)
   }
 
   #record(decision: Decision): void {
@@ -150,13 +168,13 @@ export class AgentRuntime {
     if (decision.kind !== 'abort') this.catchUp.note(this.course.note(decision))
   }
 
-  /** Call it for each change of members. */
+  /** Records the processes that have come back during a stage. Call it for each change of members. */
   noteChange(change: ReleaseDecision): void {
     this.channelEnd.admit(change.returned ?? [])
     this.course.noteChange(change)
   }
 
-  /** For the stage in which this process is admitted: how long after its start the load began, ms. Infinite if it hasn't yet. */
+  /** Tells a returned process how long after the start of the running stage its load began, ms. Infinite if it hasn't yet. */
   async loadAfterMs(sequence: number, members: readonly Member[]): Promise<number> {
     if (this.course.reasonToSkip(sequence) !== undefined) return 0
 
@@ -167,14 +185,15 @@ export class AgentRuntime {
   }
 
   /**
-   * Returns the commands of `before` that a released stage waits for. It has none if it is left out. In a resumed plan, they wait until the
-   * storage is restored. Rejects if the stage can't run in any case.
+   * Returns the commands that must run before a released stage (its key `before`); none if the stage is left out. In a resumed plan, it first
+   * waits until the storage is restored. Rejects if the stage can't run in any case.
    */
   async commandsBefore(sequence: number, members: readonly Member[]): Promise<readonly PlannedCommand[]> {
     await this.#open
     const commands = this.planned(sequence)?.before
     if (commands === undefined) return []
 
+    // Too few members are a reason to leave a step out.
     this.course.steps.noteMembers(sequence, members.length)
     await this.catchUp.restored()
     return this.course.reasonToSkip(sequence) === undefined ? commands : []
@@ -187,80 +206,9 @@ export class AgentRuntime {
     return await runAtOnce(command, { context, containment, signal })
   }
 
-  /**
-   * Arms a stage that isn't released yet. Arming uses the storage, so a stage with commands of `before` is only armed after those. Never
-   * rejects: the stage reports its errors when it runs.
-   */
-  async armAhead(sequence: number, members: readonly Member[]): Promise<void> {
-    const hasCommandsBefore = this.planned(sequence)?.before !== undefined
-    await (hasCommandsBefore ? this.#open : this.arm(sequence, members)).catch(() => {})
-  }
-
-  /**
-   * Returns the armed stage, and arms it if that hasn't been done for these members. A step of a search has to wait for its rate.
-   * `lateByMs`: for the stage in which this process is admitted, how long it will have run at this process's start.
-   */
-  arm(sequence: number, members: readonly Member[], lateByMs?: number): Promise<ArmedStage> {
-    const { course } = this
-    if (this.#makeUp?.sequence === sequence) return this.#makeUp.stage
-    course.steps.noteMembers(sequence, members.length)
-    if (course.reasonToSkip(sequence) !== undefined) return this.#skip(sequence, members)
-    if (course.steps.rateOf(sequence) === null) return Promise.reject(new Error('The rate of this step is not decided'))
-    if (course.turns.agentIn(sequence) === null)
-      return Promise.reject(new Error('The agent of this step is not chosen'))
-
-    // A late process works with the processes that are members now, and any other with those that began the stage.
-    const atStageStart = lateByMs === undefined ? course.incarnationsAt(sequence) : undefined
-    const incarnations = atStageStart ?? course.incarnations
-    const names = course.inOrder(members).map(({ name }) => name)
-    const key = JSON.stringify([sequence, names, course.unfinishedBefore(sequence), incarnations, lateByMs])
-    if (this.#armed?.key === key) return this.#armed.stage
-
-    const stage = this.#open.then(async (open) => {
-      await this.catchUp.restored()
-      await this.catchUp.recalled()
-      const part = open.parts.partIn(sequence, members, incarnations)
-      const context = lateByMs === undefined ? part.context : { ...part.context, lateByMs }
-      return withPlanRules(await open.engine.arm(part.work, context), { ...part, context }, open, this.#self)
-    })
-    stage.catch(() => {})
-    this.#armed = { key, stage }
-    return stage
-  }
-
-  /** Returns a stage that is left out. If it is the plan's last, it still counts the puts. */
-  #skip(sequence: number, members: readonly Member[]): Promise<ArmedStage> {
-    return hold(async (gate) => {
-      const open = await this.#open.catch(() => null)
-      const options = await gate.start()
-      const result = await idle(options)
-      if (sequence !== open?.parts.plan.stages.length) return result
-
-      const part = open.parts.partIn(sequence, members, this.course.incarnations)
-      return await withLastCount(result, part, open, options.signal)
-    })
-  }
-
-  /**
-   * Arms this agent's part of the shares that lost agents have left. From then on, `arm` returns that for the stage. `earlier`: what this
-   * process has done in the stage so far.
-   */
-  beginMakeUp({ sequence, members }: RunStage, order: NonNullable<RunStage['makeUp']>, earlier: StageResult): void {
-    const { keptReports } = this.course
-    const arming = this.#open.then(async ({ parts, engine }) => {
-      const { planned, work, context } = parts.partIn(sequence, members, this.course.incarnations)
-      const armed = await engine.arm(work, makeUpContext(context, order, this.start.members, keptReports))
-      return withTimeLimit(armed, planned.timeoutMs, this.lease)
-    })
-    arming.catch(() => {})
-
-    const run = makeUpRun(earlier, order.lost, arming)
-    this.#armed = undefined
-    this.#makeUp = { sequence, stage: hold(async (gate) => await run(await gate.start())) }
-  }
-
   /** Stops the engine: see `Engine.close`. Throws if it doesn't stop cleanly. */
   async close(onRelease?: Parameters<Engine['close']>[0]): Promise<void> {
+    // If the plan never started, the engine may still wait for a result folder.
     this.#logFile.resolve(async () => null)
     // If it couldn't be created, the first stage has reported why.
     const open = await this.#open.catch(() => null)

@@ -97,7 +97,7 @@ export class Agent {
     await Promise.all([
       runtime.ready(this.#openSequence),
       stopped,
-      runtime.isReturned && notePredecessors(this.#options, start),
+      runtime.entry === 'returned' && notePredecessors(this.#options, start),
     ])
   }
 

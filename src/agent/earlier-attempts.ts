@@ -1,14 +1,30 @@
 /** Tells the engine what the earlier attempts of a resumed plan have left. Pure. */
 
 import { createHash } from 'node:crypto'
-import type { StartDecision } from '../barrier/mod.ts'
+import type { Decision, StartDecision } from '../barrier/mod.ts'
 import type { EndedAttempt } from '../criteria/mod.ts'
-import { attemptsBefore, type Past } from '../results/mod.ts'
+import { attemptsBefore, firstSequenceOf, inWholeRun, type Past } from '../results/mod.ts'
 import { isRemote } from '../shared/uri.ts'
 import type { Attempt } from '../work/attempts.ts'
 import type { Interruption } from '../work/inventory/interruption.ts'
 import { effectsOf } from '../work/kinds/effects.ts'
 import type { Resumption, StageWork, ValidationWork } from '../work/types.ts'
+
+export function isResumed({ spec }: StartDecision): boolean {
+  return attemptsBefore(spec).length > 0
+}
+
+/** Returns the decisions that a resumed plan takes over: its start, and the releases of the finished stages. Empty if no stage was finished. */
+export function inheritedDecisions(start: StartDecision): Decision[] {
+  if (firstSequenceOf(start.spec) === 1) return []
+  return inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }).map(({ decision }) => decision)
+}
+
+/** Tells whether `inheritedDecisions` has a decision for this barrier. A new attempt passes those barriers again, without work. */
+export function isInherited({ sequence }: Decision, { spec }: StartDecision): boolean {
+  const finishedStages = firstSequenceOf(spec) - 1
+  return finishedStages > 0 && sequence <= finishedStages
+}
 
 /** A folder may be resumed twice, so counting attempts wouldn't give new names. No run has a million plans. */
 function tagOf(id: string): number {

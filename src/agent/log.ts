@@ -30,10 +30,7 @@ export interface LogOptions {
   readonly fd?: number | undefined
 }
 
-/**
- * Returns a function that logs a node's events to standard output, as JSON lines or as text. It writes synchronously, so that no line is
- * lost when the process ends.
- */
+/** Returns a log that writes synchronously, so that no line is lost when the process ends. */
 export function createLog(options: LogOptions): Log {
   // During a plan, the log has the clock of the results. An idle node follows its wall clock, which may be set while it waits.
   let plan: number | null = null
@@ -49,7 +46,7 @@ export function createLog(options: LogOptions): Log {
 
 function createJsonLog(options: LogOptions, clock: () => number): Log {
   const destination = pino.destination({ dest: options.fd ?? STDOUT, sync: true })
-  destination.on('error', tellLost())
+  destination.on('error', writeErrorHandler())
   const logger = pino(
     { base: { run: options.run, peer: options.peer }, timestamp: () => `,"time":${clock().toFixed(3)}` },
     destination,
@@ -60,56 +57,56 @@ function createJsonLog(options: LogOptions, clock: () => number): Log {
   }
 }
 
-/** A process has one log, so it has one such reason. */
-let loss: string | null = null
+/** Why the log has lost lines; null if it hasn't. A process has only one log. */
+let reasonOfLoss: string | null = null
 
 /** Returns why the log has lost lines since the last call, such as a full disk. Null if it has lost none. */
 export function takeLogLoss(): string | null {
-  const reason = loss
-  loss = null
+  const reason = reasonOfLoss
+  reasonOfLoss = null
   return reason
 }
 
 /**
- * A peer continues if its log can't be written. A closed pipe, a closed terminal or a slow reader only costs lines; other
- * errors are reported once.
+ * Returns a handler for failed writes, with which the peer continues. It ignores a closed pipe, a closed terminal and a slow reader. It keeps
+ * any other error for `takeLogLoss`, and reports the first one on standard error.
  */
-function tellLost(): (error: unknown) => void {
-  let told = false
+function writeErrorHandler(): (error: unknown) => void {
+  let hasWarned = false
   return (error) => {
     const { code, message } = describeFailure(error)
     if (['EPIPE', 'EAGAIN', 'EIO'].includes(code)) return
-    loss = describeReason(error)
-    if (told) return
-    told = true
+    reasonOfLoss = describeReason(error)
+    if (hasWarned) return
+    hasWarned = true
     process.stderr.write(`paceline: cannot write the log (${message}); continuing without it\n`)
   }
 }
 
 function createPrettyLog(options: LogOptions, clock: () => number): Log {
-  const lost = tellLost()
+  const onWriteError = writeErrorHandler()
   const write = (text: string, color: Parameters<typeof paint>[0]): void => {
     const time = new Date(clock()).toISOString().slice(0, 23).replace('T', ' ')
     const head = `${paint('dim', time, options.color)} ${options.peer} `
     try {
       writeSync(options.fd ?? STDOUT, `${head}${paint(color, printable(text), options.color)}\n`)
     } catch (error) {
-      lost(error)
+      onWriteError(error)
     }
   }
 
   const rejected = new RejectedMessages((text) => write(text, 'dim'))
   return (event) => {
-    if (event.event === 'message.rejected' && !NEED_ACTION.has(event.reason)) return rejected.count(event.reason)
+    if (event.event === 'message.rejected' && !REJECTIONS_TO_SHOW.has(event.reason)) return rejected.count(event.reason)
 
-    if (event.event === 'run.finished' || event.event === 'node.leaving') rejected.tell()
+    if (event.event === 'run.finished' || event.event === 'node.leaving') rejected.flush()
     const color = WARNINGS.has(event.event) ? 'yellow' : event.event.startsWith('barrier.') ? 'cyan' : 'none'
     write(describeEvent(event), color)
   }
 }
 
 /** These rejections mean that a node can't take part, so a person must read each. */
-const NEED_ACTION: ReadonlySet<string> = new Set(['join', 'handshake', 'hello'])
+const REJECTIONS_TO_SHOW: ReadonlySet<string> = new Set(['join', 'handshake', 'hello'])
 const COUNTED_FOR_MS = 60_000
 
 /** Counts rejected messages for a readable log. Most are only late, as after each election, and would hide what was decided. */
@@ -124,11 +121,11 @@ class RejectedMessages {
 
   count(reason: string): void {
     this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1)
-    this.#timer ??= setTimeout(() => this.tell(), COUNTED_FOR_MS).unref()
+    this.#timer ??= setTimeout(() => this.flush(), COUNTED_FOR_MS).unref()
   }
 
   /** Writes one line about the messages since the last call, if there were any. */
-  tell(): void {
+  flush(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
     if (this.#counts.size === 0) return

@@ -22,34 +22,32 @@ const REJECTED_PER_SECOND_MAX = 20
 /** After a restart, the previous process may still look connected for this long: a dial to its address may take 5 s. */
 const NAMESAKE_GRACE_MS = 6000
 
-type Known = Pick<Mesh, 'peerId' | 'name' | 'peers'> & {
+type LoggedMesh = Pick<Mesh, 'peerId' | 'name' | 'peers'> & {
   status(): Pick<ReturnType<Mesh['status']>, 'leaderless' | 'stage'>
 }
 
-/**
- * Returns an observer that writes the mesh's events to `log`: peers, leaders, barriers and rejected messages. `http`: address of the live
- * view; null if there is none.
- */
-export function meshLog(mesh: Known, log: Log, http: string | null): Observer {
+/** Returns an observer that logs peers, leaders, barriers and rejected messages. `http`: address of the live view, if there is one. */
+export function meshLog(mesh: LoggedMesh, log: Log, http: string | null): Observer {
   const logger = new MeshLogger(mesh, log, http)
   return { meshEvent: (event) => logger.take(event) }
 }
 
 class MeshLogger {
-  readonly #mesh: Known
+  readonly #mesh: LoggedMesh
   readonly #log: Log
   readonly #http: string | null
   readonly #names = new Map<PeerId, string>()
-  /** The names that agents have had. Only for these is the list of all peers worth reading. */
-  readonly #taken = new Set<string>()
+  /** The names of all agents that have joined. Reading the list of peers takes time, so only a repeated name is looked up there. */
+  readonly #seenNames = new Set<string>()
   #stages: readonly StageSpec[] = []
   /** The last `barrier.progress` that was logged, as JSON. */
-  #progress = ''
-  #leaderless: NodeJS.Timeout | undefined
+  #lastProgress = ''
+  #leaderlessTimer: NodeJS.Timeout | undefined
+  /** The second in which the last message was rejected, and how many were rejected in it. */
   #rejectedSecond = 0
   #rejectedCount = 0
 
-  constructor(mesh: Known, log: Log, http: string | null) {
+  constructor(mesh: LoggedMesh, log: Log, http: string | null) {
     this.#mesh = mesh
     this.#log = log
     this.#http = http
@@ -84,7 +82,7 @@ class MeshLogger {
       case 'waiting': {
         this.#watchLeaderless()
         const { sequence, plan } = event
-        return this.#log({ event: 'barrier.waiting', plan: plan.number, sequence, stage: this.#stage(sequence) })
+        return this.#log({ event: 'barrier.waiting', plan: plan.number, sequence, stage: this.#stageName(sequence) })
       }
       case 'progress':
         return this.#progressed(event.digest)
@@ -94,7 +92,7 @@ class MeshLogger {
         const { plan, sequence, returned = [], excluded, makeUp } = event.change
         if (makeUp !== undefined) {
           const names = { excluded: excluded.map(({ name }) => name), helpers: makeUp.helpers.map(({ name }) => name) }
-          this.#log({ event: 'share.taken', plan: plan.number, sequence, stage: this.#stage(sequence), ...names })
+          this.#log({ event: 'share.taken', plan: plan.number, sequence, stage: this.#stageName(sequence), ...names })
         }
         for (const { peer, name } of returned) {
           this.#names.set(peer, name)
@@ -118,52 +116,53 @@ class MeshLogger {
     const policy = this.#stages[sequence - 1]?.barrier.policy
     if (policy === undefined) return
 
-    const missed = silent.flatMap(({ peer }) => (dead.includes(peer) ? [] : peer))
+    const silentButAlive = silent.flatMap(({ peer }) => (dead.includes(peer) ? [] : peer))
     const progress = {
       event: 'barrier.progress',
       plan: plan.number,
       sequence,
-      stage: this.#stage(sequence),
+      stage: this.#stageName(sequence),
       policy,
-      ready: this.#named(ready),
-      waiting: this.#named(waiting),
-      failed: this.#named(failed),
-      ...(dead.length > 0 && { lost: this.#named(dead) }),
+      ready: this.#namesOf(ready),
+      waiting: this.#namesOf(waiting),
+      failed: this.#namesOf(failed),
+      ...(dead.length > 0 && { lost: this.#namesOf(dead) }),
       ...(awaited.length > 0 && { awaited: awaited.map(({ name }) => name) }),
-      ...(missed.length > 0 && { silent: this.#named(missed) }),
+      ...(silentButAlive.length > 0 && { silent: this.#namesOf(silentButAlive) }),
     } as const
 
     // Leaders repeat it every second, for hours in a long stage.
     const text = JSON.stringify(progress)
-    if (text !== this.#progress) this.#log(progress)
-    this.#progress = text
+    if (text !== this.#lastProgress) this.#log(progress)
+    this.#lastProgress = text
   }
 
   /** Warns if a plan is still without a leader when an election should be over. */
   #watchLeaderless(): void {
-    clearTimeout(this.#leaderless)
-    this.#leaderless = setTimeout(() => {
+    clearTimeout(this.#leaderlessTimer)
+    this.#leaderlessTimer = setTimeout(() => {
       const { leaderless } = this.#mesh.status()
       if (leaderless === null || leaderless.sinceMs < LEADERLESS_AFTER_MS) return
       this.#log({ event: 'node.warning', code: 'NO_LEADER', message: describeLeaderless(leaderless) })
     }, LEADERLESS_AFTER_MS + 100)
-    this.#leaderless.unref()
+    this.#leaderlessTimer.unref()
   }
 
+  /** Logs a new agent. If a connected agent has the same name, it checks later whether both are still there. */
   #joined({ peerId, name }: PeerInfo): void {
-    const isTaken = this.#taken.has(name) || name === this.#mesh.name
-    this.#taken.add(name)
+    const isTaken = this.#seenNames.has(name) || name === this.#mesh.name
+    this.#seenNames.add(name)
     this.#names.set(peerId, name)
     this.#log({ event: 'peer.joined', name, peerId })
     if (isTaken && this.#connectedNamed(name).length > 1)
-      setTimeout(() => this.#checkName(name), NAMESAKE_GRACE_MS).unref()
+      setTimeout(() => this.#warnOfNamesakes(name), NAMESAKE_GRACE_MS).unref()
   }
 
   #connectedNamed(name: string): PeerInfo[] {
     return this.#mesh.peers().filter((peer) => peer.name === name && peer.connected && peer.role === 'agent')
   }
 
-  #checkName(name: string): void {
+  #warnOfNamesakes(name: string): void {
     const same = this.#connectedNamed(name)
     if (same.length < 2) return
     const ids = same.map((peer) => peer.peerId).join(' and ')
@@ -192,7 +191,7 @@ class MeshLogger {
       ...common,
       ...(decision.kind === 'start'
         ? { stage: '', policy: policyOf(decision), members, excluded: [] }
-        : releaseOf(decision, this.#stage(sequence), unilateral)),
+        : releaseOf(decision, this.#stageName(sequence), unilateral)),
       startAt: decision.startAt,
       waitedMs,
       unilateral,
@@ -218,11 +217,11 @@ class MeshLogger {
     this.#log({ event: 'message.rejected', reason, from: sender, expected, got, ...(problem && { problem }) })
   }
 
-  #stage(sequence: number): string {
+  #stageName(sequence: number): string {
     return this.#stages[sequence - 1]?.name ?? this.#mesh.status().stage ?? ''
   }
 
-  #named(peers: readonly PeerId[]): string[] {
+  #namesOf(peers: readonly PeerId[]): string[] {
     return peers.map((peer) => this.#names.get(peer) ?? peer)
   }
 }

@@ -20,7 +20,7 @@ import type { Log } from './log.ts'
 /** The signal comes this long after the report was made, which leaves time to hand it over, ms. If that takes longer, the signal waits. */
 const KILL_AFTER_MS = 200
 /** A slow agent shows this often that it is alive, ms. */
-const SIGN_MS = 1000
+const SIGN_OF_LIFE_MS = 1000
 
 const DOING: Readonly<Record<DelayKind, string>> = {
   slow: 'Delaying this node',
@@ -32,7 +32,7 @@ const DOING: Readonly<Record<DelayKind, string>> = {
 export type DueFaults = Pick<ReportContent, 'killedBy' | 'killAt' | 'delayedBy'>
 
 /** The decision that starts a stage. */
-type Opening = Pick<StartDecision, 'leader' | 'startAt'> & {
+type StageStart = Pick<StartDecision, 'leader' | 'startAt'> & {
   readonly sequence: number
   readonly members: readonly { readonly name: string }[]
 }
@@ -48,26 +48,27 @@ export interface FinishedStage {
 }
 
 /**
- * Returns for each fault the name of the agent that gets it at the end of the stage that `opening` starts; undefined if it isn't due there.
- * Even a random choice only depends on `opening`, so nodes with the same flags draw the same agents, and a leader's successor doesn't get
+ * Returns for each fault the name of the agent that gets it at the end of the stage that `stageStart` starts; undefined if it isn't due there.
+ * Even a random choice only depends on `stageStart`, so nodes with the same flags draw the same agents, and a leader's successor doesn't get
  * the fault at the same barrier. Pure.
  */
-export function victimsOf(faults: readonly AgentFault[], opening: Opening): (string | undefined)[] {
-  const { sequence, leader, startAt, members } = opening
+export function victimsOf(faults: readonly AgentFault[], stageStart: StageStart): (string | undefined)[] {
+  const { sequence, leader, startAt, members } = stageStart
   const isDue = (fault: AgentFault): boolean => isDueAt(fault, sequence + 1)
   const victims = faults.map((fault) => {
     if (!isDue(fault) || fault.who === 'random') return undefined
     return fault.who === 'leader' ? leader : fault.who.name
   })
 
-  // An agent that another flag names must live to see that barrier.
+  // Now draw the random victims. They spare agents that another flag names, because those must live to get that fault.
   const named = new Set(faults.flatMap(({ who }) => (typeof who === 'string' ? [] : who.name)))
   for (const [at, fault] of faults.entries()) {
     if (!isDue(fault) || fault.who !== 'random') continue
     const left = members.map(({ name }) => name).filter((name) => !victims.includes(name))
     const unnamed = left.filter((name) => !named.has(name))
     const choices = unnamed.length > 0 ? unnamed : left
-    victims[at] = choices[createHash('sha256').update(`${startAt}`).digest().readUInt32BE() % choices.length]
+    const drawn = createHash('sha256').update(`${startAt}`).digest().readUInt32BE()
+    victims[at] = choices[drawn % choices.length]
   }
   return victims
 }
@@ -78,19 +79,19 @@ export class OwnFaults {
   readonly #runtime: AgentRuntime
   readonly #mesh: Mesh
   readonly #log: Log
-  #opening: Opening
+  #stageStart: StageStart
 
   constructor(flags: Partial<FaultFlags>, runtime: AgentRuntime, mesh: Mesh, log: Log) {
     this.#faults = faultsIn(runtime, flags)
     this.#runtime = runtime
     this.#mesh = mesh
     this.#log = log
-    this.#opening = runtime.start
+    this.#stageStart = runtime.start
   }
 
   /** Remembers the decision from which the next victims are drawn. Call it for each decision that starts a stage. */
-  note(decision: Opening): void {
-    this.#opening = decision
+  note(decision: StageStart): void {
+    this.#stageStart = decision
   }
 
   /** Returns this node's flags for a report. Each report carries them, so that results know of a fault that doesn't happen. */
@@ -105,9 +106,9 @@ export class OwnFaults {
   async dueAt(sequence: number): Promise<DueFaults> {
     const faults = await this.#faults
     // Under best_effort, the barrier may have been released without this agent.
-    if (this.#opening.sequence !== sequence - 1) return {}
+    if (this.#stageStart.sequence !== sequence - 1) return {}
 
-    const victims = victimsOf(faults, this.#opening)
+    const victims = victimsOf(faults, this.#stageStart)
     const own = faults.filter((_, at) => victims[at] === this.#runtime.agent)
     const killedBy = own.flatMap(({ kind, flag }) => (kind === 'kill' ? flag : []))
     const delayedBy = own.flatMap(({ kind, flag, ms }) => (kind === 'kill' ? [] : { kind, flag, ms }))
@@ -145,7 +146,7 @@ export class OwnFaults {
 }
 
 async function dawdle(ms: number, { signal, onWaiting }: FinishedStage): Promise<void> {
-  using _signs = setInterval(onWaiting, SIGN_MS)
+  using _signs = setInterval(onWaiting, SIGN_OF_LIFE_MS)
   // The stage is cancelled if the others go on without this agent.
   await sleep(ms, undefined, { signal }).catch(() => {})
 }

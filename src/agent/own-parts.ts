@@ -46,7 +46,7 @@ export class OwnParts {
     this.#attempts = attemptsOf(self.start, this.works)
   }
 
-  /** Returns what this agent does in an iteration with these members. */
+  /** Returns what this agent does in an iteration with these members. `incarnations`: how often each agent has been restarted. */
   partIn(sequence: number, unordered = this.#self.start.members, incarnations = FIRST_PROCESSES): OwnPart {
     const { plan } = this
     const { runId, start, agent, course, sharesHost } = this.#self
@@ -59,8 +59,11 @@ export class OwnParts {
     // The cleanup of an earlier run also inherits from the agents of that run that it lacks.
     const all = new Set([...start.members.map(({ name }) => name), ...(plan.outline.removal?.needs ?? [])])
     const gone = [...all].filter((name) => !names.includes(name))
+    // The members take over the objects of the gone agents in rotation.
+    const heirOf = gone.filter((_, at) => at % names.length === agentIndex)
+    // In a turn, one agent works alone. `turn` is its name, null until it is chosen, and undefined in any other stage.
     const turn = course.turns.agentIn(sequence)
-    const working = members.slice(0, turn === undefined ? planned.agents : 0)
+    const workingTogether = turn === undefined ? members.slice(0, planned.agents) : []
     const { policy } = planned.spec.barrier
 
     const context = {
@@ -75,9 +78,9 @@ export class OwnParts {
       incarnations,
       ...(planned.agents === undefined ? {} : { working: planned.agents }),
       ...(turn === undefined ? {} : { turnOf: turn ?? agent }),
-      agentsOnHost: 1 + working.filter(({ peer }) => sharesHost(peer)).length,
+      agentsOnHost: 1 + workingTogether.filter(({ peer }) => sharesHost(peer)).length,
       gone,
-      heirOf: gone.filter((_, at) => at % names.length === agentIndex),
+      heirOf,
       unfinished: course.unfinishedBefore(sequence),
       mayFallBehind: names.length > 1 && policy !== 'all_or_nothing',
       isNewRun: noteOf(start.spec)?.origin.isNewRun === true,
@@ -91,7 +94,7 @@ export class OwnParts {
     const work = planned.workFor(agent, agentIndex < 0 ? [...names, agent] : names, course.searchedRate(sequence))
     if (!planned.validates) return { planned, work, context }
 
-    // A best effort doesn't depend on other agents, so it doesn't look for them.
+    // A validation checks the work of all stages. Under `best_effort` it doesn't look for other agents, because it doesn't depend on them.
     const checks = { works: plan.stages.map((one) => one.workFor(agent, names)), isAlone: policy === 'best_effort' }
     return { planned, work: { ...work, ...checks }, context }
   }
@@ -113,15 +116,16 @@ export class OwnParts {
     return { work, context, ...outcome }
   }
 
-  /** Returns the stages that ran before this process was admitted. `offsetMs`: the leader's clock minus the own one. */
+  /** Returns the stages that ran before this process was admitted, from the decisions that began them. `offsetMs`: leader's clock minus ours. */
   pastStages(beginnings: readonly Beginning[], finalReports: readonly StageReport[], offsetMs: number): PastStage[] {
     const { agent, course } = this.#self
     const reports = new Map(finalReports.filter(({ name }) => name === agent).map((one) => [one.sequence, one]))
-    return beginnings.flatMap(({ sequence: before, members, startAt }) => {
-      if (course.reasonToSkip(before + 1) !== undefined) return []
+    return beginnings.flatMap(({ sequence: barrier, members, startAt }) => {
+      const sequence = barrier + 1
+      if (course.reasonToSkip(sequence) !== undefined) return []
 
-      const own = reports.get(before + 1)
-      const { work, context } = this.begunPartIn(before + 1, members)
+      const own = reports.get(sequence)
+      const { work, context } = this.begunPartIn(sequence, members)
       const ownResult = () => (own && ifReadable(decodeReport, own.payload)?.result) ?? null
       return {
         work,

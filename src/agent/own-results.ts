@@ -71,6 +71,7 @@ export class OwnResults {
     this.#opened = this.recorder
       .use(() => this.#open(onTakenOver))
       .catch((error) => options.observers.warn('Cannot write results', error))
+    // Later writes wait for the folder.
     this.recorder.write('results', () => this.#opened)
   }
 
@@ -93,7 +94,7 @@ export class OwnResults {
    * its predecessors have left.
    */
   async #claim({ folder }: Journal, onTakenOver: (reason: string) => void): Promise<void> {
-    const { start, agent, isReturned } = this.#runtime
+    const { start, agent, entry } = this.#runtime
     const { mesh } = this.#options
     if (start.spec.stages.every(({ barrier }) => barrier.rejoinMs === undefined)) return
 
@@ -101,7 +102,7 @@ export class OwnResults {
     await markOwner(folder.dir, owner)
     this.#owner = owner
     void watchFolder(mesh, folder.dir, owner, this.#disposed.signal, onTakenOver)
-    if (!isReturned) return
+    if (entry !== 'returned') return
 
     for (const former of await takeOverFormer(folder, owner)) {
       for (const report of await readEditions(former, start)) this.#editions.add(report)

@@ -48,6 +48,7 @@ interface AgentEnd extends Pick<PlanFinished, 'status' | 'ending' | 'unilateral'
   readonly stillWorking?: readonly Unreported[]
 }
 
+/** How a plan ends for an agent that leaves the run. */
 export const LEFT = { code: 'left_run' } as const
 
 /** An agent whose lock files stay waits this long for a client to ask, ms. */
@@ -65,14 +66,14 @@ export class PlanWork {
   /** The steps of the end, in their order: the engine begins to remove its lock files, all is written, and a client has heard that. */
   readonly #releasing = Promise.withResolvers<void>()
   readonly #written = Promise.withResolvers<Closing>()
-  readonly #told = Promise.withResolvers<void>()
-  /** Resolves to whether this process was admitted again. Null unless it was excluded, and asks for that. */
+  readonly #clientHasHeard = Promise.withResolvers<void>()
+  /** Only set if this process was excluded, and asks to come back. The next `PlanWork` resolves it to true, and a withdrawn plan to false. */
   #readmitted: PromiseWithResolvers<boolean> | null = null
   /** Resolves to the exit code. Null while the plan runs. */
   #finished: Promise<number> | null = null
 
-  /** `before`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
-  constructor(options: WorkOptions, runtime: AgentRuntime, before: PlanWork | null) {
+  /** `previous`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
+  constructor(options: WorkOptions, runtime: AgentRuntime, previous: PlanWork | null) {
     const { mesh, observers } = options
     const { start, agent } = runtime
     this.planId = start.plan.uid
@@ -83,8 +84,8 @@ export class PlanWork {
     const self = { peer: mesh.peerId, name: agent }
     const exchange = new EditionExchange({ start, self, send: (peer, text) => mesh.posts.send(peer, text) })
     this.#exchange = exchange
-    if (before !== null) before.#readmitted?.resolve(true)
-    if (before?.planId === this.planId) exchange.editions.addAllOf(before.#exchange.editions)
+    if (previous !== null) previous.#readmitted?.resolve(true)
+    if (previous?.planId === this.planId) exchange.editions.addAllOf(previous.#exchange.editions)
     observers.editions(start.plan, exchange.editions)
 
     this.#faults = new OwnFaults(options.faults ?? {}, runtime, mesh, observers.log)
@@ -158,6 +159,7 @@ export class PlanWork {
     if (this.#finished === null) this.#runtime.channelEnd.receive(from, document)
   }
 
+  /** Tells the other members what the submitter says about its commands. */
   passOn(submission: string, news: CommandNews): void {
     if (this.#finished === null && submission === this.#start.spec.submission) this.stages.commands.passOn(news)
   }
@@ -168,12 +170,13 @@ export class PlanWork {
     return held !== undefined && rankOf(held.report) > wanted.after ? wholeReport(held, this.#start) : undefined
   }
 
+  /** Waits for the end of a submission's plan: `written`, or `releasing` if the lock files take longer to remove. Null for another plan. */
   async untilWritten(submission: string): Promise<Closing | null> {
     if (submission !== this.#start.spec.submission) return null
     await this.#releasing.promise
     const closing = await atMost(RELEASING_MS, this.#written.promise)
     if (closing === 'late') return { type: 'releasing' }
-    this.#told.resolve()
+    this.#clientHasHeard.resolve()
     return closing
   }
 
@@ -182,6 +185,7 @@ export class PlanWork {
     await this.#finished
   }
 
+  /** Ends the plan for this agent alone. Resolves to its exit code. `exit`: the code that the node asks for. */
   async leave(exit: number): Promise<number> {
     this.stages.stop(describeEnding(LEFT), 'drop')
     this.#finished ??= this.#close({ status: 'excluded', ending: LEFT, unilateral: false, reports: [], exit })
@@ -195,8 +199,10 @@ export class PlanWork {
     const undelivered = await this.#undeliveredAfter(end.reports)
     const stopped = stillWorking && { stopped: this.#membersExcept(stillWorking) }
     const { verdict, isWhole, dir } = await results.complete({ status, ending, unilateral, ...stopped }, undelivered)
-    const exit = end.exit === EXIT_INTERRUPTED && verdict !== 'data_lost' ? end.exit : exitOf(status, verdict)
-    const left = await this.#stopEngine()
+    // Only lost data matters more than a Ctrl-C.
+    const isInterrupted = end.exit === EXIT_INTERRUPTED && verdict !== 'data_lost'
+    const exit = isInterrupted ? EXIT_INTERRUPTED : exitOf(status, verdict)
+    const leftLocks = await this.#stopEngine()
 
     const mayStillWork = stillWorking?.map(({ peer: _, state: __, ...one }) => one) ?? []
     this.#options.observers.log({
@@ -204,10 +210,10 @@ export class PlanWork {
       ...{ plan: this.#start.plan.number, status, exit, reason: describeEnding(ending), unilateral, results: dir },
       ...(mayStillWork.length > 0 && { mayStillWork }),
     })
-    void this.#tellNode(exit, left.length > 0)
+    void this.#tellNode(exit, leftLocks.length > 0)
 
-    // Last, because a client that learns of it may stop this peer.
-    this.#written.resolve({ type: 'written', isWhole, left })
+    // Last, because a client that learns of it may stop this peer. `#releasing` is still open if the engine had no lock files.
+    this.#written.resolve({ type: 'written', isWhole, left: leftLocks })
     this.#releasing.resolve()
     return exit
   }
@@ -234,16 +240,16 @@ export class PlanWork {
     }
     await this.#runtime.close(onRelease).catch((error) => observers.warn('Could not stop the engine', error))
 
-    const left = (await release).slice(0, LEFT_FOLDERS_MAX)
-    for (const { folder, names, reason } of left)
+    const leftLocks = (await release).slice(0, LEFT_FOLDERS_MAX)
+    for (const { folder, names, reason } of leftLocks)
       observers.warn(`Could not remove ${names.join(', ')} from ${folder}`, new IoError('CLEANUP_INCOMPLETE', reason))
-    return left
+    return leftLocks
   }
 
   /** Tells the node that the plan has ended, unless this process is admitted again. A node with `--once` then leaves. */
   async #tellNode(exit: number, hasLeftLocks: boolean): Promise<void> {
     // No decision says which lock files stay, so the command must first get its answer.
-    if (hasLeftLocks) await atMost(ASKED_MS, this.#told.promise)
+    if (hasLeftLocks) await atMost(ASKED_MS, this.#clientHasHeard.promise)
     const isBack = this.#readmitted !== null && (await this.#readmitted.promise)
     if (!isBack) this.#options.observers.planFinished(exit)
   }

@@ -1,3 +1,10 @@
+/**
+ * One pass of this agent through a released stage, up to its "ready" at the barrier. The usual pass has these steps:
+ * 1. `#measure` waits for the start and runs the load. Each second, it publishes an edition: the report so far, in case this process dies.
+ * 2. `#report` publishes the final report, brings about the faults of `--kill` and the like, arms the next stage, and says "ready".
+ * `run` chooses among that and three other passes: a make-up, the restoring of a resumed plan's storage, and that of a process that joins late.
+ */
+
 import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
@@ -42,14 +49,14 @@ export interface StageTools {
   readonly commands: HeardCommands
   readonly outages: Outages
   readonly progressReports: ProgressReports
-  /** Each pass leaves its final report here, because a make-up adds to the last one. */
+  /** The final report that was published last. It names the faults that are due, and a make-up adds to it. */
   readonly finalReports: { last: ReportContent | null }
 }
 
 /** The next stage is armed before this one is reported ready, unless arming takes longer than this. */
 const ARM_AHEAD_MS = 3000
 
-/** If the plan holds syncs, an agent waits this long for those that it can't leave out. A disk that hangs must not stop the plan. */
+/** Some plans keep syncs of result files out of their loads. The agent then waits for its syncs, but only this long: the disk may hang. */
 const SYNCS_MS = 5000
 
 /**
@@ -101,7 +108,7 @@ export class StagePass implements ReleasedStage {
     const { plan, sequence } = this.event
     this.mesh.working(plan, sequence)
     this.#tools.recorder.hold.progressed(sequence, progress, this.runtime.planned(sequence)?.warmupSeconds ?? 0)
-    this.#tell(progress)
+    this.#showProgress(progress)
   }
 
   async run(): Promise<void> {
@@ -109,17 +116,21 @@ export class StagePass implements ReleasedStage {
     const { sequence, late, makeUp } = this.event
     if (makeUp !== undefined) return await this.#helpMakeUp(makeUp)
     if (sequence < runtime.firstSequence) return await this.#restoreStorage()
+    if (late !== undefined) return await this.#joinLate(late.mayWork)
 
-    // If the restoring fails, the stage reports why.
-    if (sequence === 1 && runtime.isResumed && late === undefined) runtime.catchUp.resumeIn(1, signal).catch(() => {})
-    if (late !== undefined) {
-      runtime.catchUp.enter(late.mayWork)
-      if (!late.mayWork) return this.#onlyWait()
-      this.#tell(NOT_BEGUN)
-    }
+    // The arming waits for the restoring. If that fails, the stage reports why.
+    if (runtime.beginsRestoring(sequence)) runtime.catchUp.resumeIn(sequence, signal).catch(() => {})
+    await this.#report(await this.#measure())
+  }
 
+  /** The pass of a process that was admitted in the middle of this stage. It does the rest of the work if it can. */
+  async #joinLate(mayWork: boolean): Promise<void> {
+    this.runtime.catchUp.enter(mayWork)
+    if (!mayWork) return this.#onlyWait()
+
+    this.#showProgress(NOT_BEGUN)
     const measured = await this.#measure()
-    if (late !== undefined && hasSatOut(measured.result)) return this.#onlyWait()
+    if (hasSatOut(measured.result)) return this.#onlyWait()
     await this.#report(measured)
   }
 
@@ -127,12 +138,12 @@ export class StagePass implements ReleasedStage {
   async #report(measured: ReportContent): Promise<void> {
     const { plan, sequence } = this.event
     const { beforeReady, recorder } = this.#tools
-    const told = await this.#finalReport(measured)
-    const { result, payload, whole } = told
+    const encoded = await this.#finalReport(measured)
+    const { result, payload, whole } = encoded
     const report = { sequence, status: result.status, payload }
-    this.#keepOwn(told)
+    this.#keepOwn(encoded)
 
-    if (!this.signal.aborted) await this.#meetFaults(report)
+    if (!this.signal.aborted) await this.#carryOutFaults(report)
     if (this.signal.aborted) {
       if (afterStop(this.signal) === 'report') this.#ready(result.status, hasBegun(result) ? payload : '')
       return
@@ -140,10 +151,10 @@ export class StagePass implements ReleasedStage {
 
     await beforeReady?.(plan, report)
     // A new folder and a large report are synced in any case, which must not last into the next stage.
-    const hasSyncs = sequence === 1 || whole !== null
-    if (hasSyncs && holdsSyncs(this.runtime.start.spec)) await atMost(SYNCS_MS, recorder.written)
+    const [isNewFolder, isLargeReport] = [sequence === 1, whole !== null]
+    if ((isNewFolder || isLargeReport) && holdsSyncs(this.runtime.start.spec)) await atMost(SYNCS_MS, recorder.written)
 
-    // Arm first: the last agent to be ready would otherwise start late.
+    // Arm first, because the last agent to be ready would otherwise start late. A failure is reported at once.
     if (result.status === 'ok') await this.#armNext()
     this.#ready(result.status, payload)
     if (result.status !== 'ok') void this.#armNext()
@@ -154,12 +165,12 @@ export class StagePass implements ReleasedStage {
     const { event, signal } = this
     // The core only names helpers that have reported.
     const earlier = this.#tools.finalReports.last as ReportContent
-    this.runtime.beginMakeUp(event, makeUp, earlier.result)
+    this.runtime.armer.beginMakeUp(event, makeUp, earlier.result)
 
-    const told = this.#publishFinal(await this.#measure((report) => continuedReport(earlier, report)))
-    this.#keepOwn(told)
+    const encoded = this.#publishFinal(await this.#measure((report) => continuedReport(earlier, report)))
+    this.#keepOwn(encoded)
     if (!signal.aborted) await this.#armNext(event.members.filter(({ name }) => !makeUp.lost.includes(name)))
-    if (!signal.aborted || afterStop(signal) === 'report') this.#ready(told.result.status, told.payload)
+    if (!signal.aborted || afterStop(signal) === 'report') this.#ready(encoded.result.status, encoded.payload)
   }
 
   /** In place of a stage that an earlier attempt has finished, does the next step of checking or restoring the storage. */
@@ -168,7 +179,8 @@ export class StagePass implements ReleasedStage {
     const { sequence, members } = this.event
     try {
       await unlessAborted(signal, runtime.catchUp.resumeIn(sequence, signal))
-      if (sequence + 1 === runtime.firstSequence) await untilAborted(signal, runtime.armAhead(sequence + 1, members))
+      if (sequence + 1 === runtime.firstSequence)
+        await untilAborted(signal, runtime.armer.armAhead(sequence + 1, members))
       this.#ready('ok', '')
     } catch (error) {
       const report = { result: failedStage(error, now()), offsetMs: 0, about: ownAbout() }
@@ -186,9 +198,9 @@ export class StagePass implements ReleasedStage {
   async #measure(amend = (report: ReportContent) => report): Promise<ReportContent> {
     const { sequence, makeUp } = this.event
     const { exchange, recorder, outages } = this.#tools
-    const { start, fault, printed } = await this.#untilStart()
-    const reportOf = await this.#reporter(start)
-    if (fault !== null) return { ...reportOf(failedStage(fault, now()), outages.take()), printed }
+    const { start, error, printed } = await this.#untilStart()
+    const reportOf = await this.#reportMaker(start)
+    if (error !== null) return { ...reportOf(failedStage(error, now()), outages.take()), printed }
 
     const file = this.#sampleFile()
     const measured = await runFrom(start, this, {
@@ -200,23 +212,24 @@ export class StagePass implements ReleasedStage {
     })
 
     const result = withCauses(measured, unwrittenFiles(file))
+    // Rules such as `stop_when` read `load`, and the inventory of objects reads `receipt`.
     const load = this.runtime.course.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
     return amend({ ...reportOf(result, outages.take()), load, receipt: receiptOf(result) })
   }
 
-  /** Waits for the commands of `before`, and then for the start. With a `fault`, the stage is neither armed nor run. */
-  async #untilStart(): Promise<{ start: Start; fault: Error | null; printed: Printed[] }> {
+  /** Waits for the commands of `before`, and then for the start. After an `error` in those commands, the stage is neither armed nor run. */
+  async #untilStart(): Promise<{ start: Start; error: Error | null; printed: Printed[] }> {
     using before = new BeforeCommands(this, this.#tools.commands)
-    const fault = await before.pass()
-    const start = fault === null ? await waitForStageStart(this) : this.event
-    return { start, fault, printed: printedByCommands(before.outcomes) }
+    const error = await before.pass()
+    const start = error === null ? await waitForStageStart(this) : this.event
+    return { start, error, printed: printedByCommands(before.outcomes) }
   }
 
   #noteStart(at: number, offsetMs: number): void {
     const seconds = this.runtime.planned(this.event.sequence)?.expectedSeconds ?? null
     this.#loadEndsAt = seconds === null ? null : at + 1000 * seconds
     if (this.event.makeUp === undefined)
-      this.#tools.observers.log({ event: 'stage.started', ...this.#place(), at, offsetMs })
+      this.#tools.observers.log({ event: 'stage.started', ...this.#logFields(), at, offsetMs })
   }
 
   /** Returns the file in which this process keeps every sample of the stage. Undefined unless the plan asks for that. */
@@ -228,7 +241,7 @@ export class StagePass implements ReleasedStage {
   }
 
   /** Returns a function that makes a report from a result, by adding what the engine doesn't know. */
-  async #reporter({ offsetMs, offsetErrorMs }: Start) {
+  async #reportMaker({ offsetMs, offsetErrorMs }: Start) {
     const { runtime, mesh, commands, faults } = this.#tools
     const { sequence } = this.event
     // The core assumes 0 if it has no measurement. Only on the leader is that exact.
@@ -259,13 +272,13 @@ export class StagePass implements ReleasedStage {
    * outcomes, and again with them.
    */
   async #finalReport(report: ReportContent): Promise<ToldReport> {
-    const hasCommands = report.commands !== undefined
-    const told = this.#publishFinal(hasCommands ? report : await this.#withFaults(report))
-    this.#logFinished(told.result, report)
-    if (!hasCommands) return told
+    const hasSubmitterCommands = report.commands !== undefined
+    const encoded = this.#publishFinal(hasSubmitterCommands ? report : await this.#withDueFaults(report))
+    this.#logFinished(encoded.result, report)
+    if (!hasSubmitterCommands) return encoded
 
-    const commands = await this.#commandOutcomes(told.result)
-    return this.#publishFinal(await this.#withFaults({ ...report, commands }))
+    const commands = await this.#commandOutcomes(encoded.result)
+    return this.#publishFinal(await this.#withDueFaults({ ...report, commands }))
   }
 
   /** Waits for the commands that the submitter runs during the stage. */
@@ -278,20 +291,20 @@ export class StagePass implements ReleasedStage {
     // A failure that excludes this agent or aborts the plan is reported at once.
     if (status === 'ok' || optional || barrier?.policy === 'best_effort') {
       const over = afterWork(this.#progress)
-      const onWaiting = (): void => this.#tell(over)
+      const onWaiting = (): void => this.#showProgress(over)
       await commands.untilEnded(sequence, names, { signal: this.signal, crowdedMs: mesh.crowdedMs(), onWaiting })
     }
     return commands.known(sequence, names)
   }
 
   /** Adds the faults that this agent gets next. A process that has joined the stage late is spared: it may replace the one that got them. */
-  async #withFaults(report: ReportContent): Promise<ReportContent> {
+  async #withDueFaults(report: ReportContent): Promise<ReportContent> {
     const due = this.event.late === undefined ? await this.#tools.faults.dueAt(this.event.sequence) : {}
     return this.signal.aborted ? report : { ...report, ...due }
   }
 
   /** Brings about the faults that the final report names, if any. */
-  async #meetFaults(report: FinishedStage['report']): Promise<void> {
+  async #carryOutFaults(report: FinishedStage['report']): Promise<void> {
     const { killedBy, killAt, delayedBy } = this.#tools.finalReports.last ?? {}
     if (killedBy === undefined && delayedBy === undefined) return
 
@@ -302,9 +315,9 @@ export class StagePass implements ReleasedStage {
       isKilled: killedBy && true,
       delay: delayedBy?.[0]?.kind,
     }
-    const tell = (): void => this.#tell(progress)
-    tell()
-    const stage = { plan: this.event.plan, report, signal: this.signal, onWaiting: tell }
+    const show = (): void => this.#showProgress(progress)
+    show()
+    const stage = { plan: this.event.plan, report, signal: this.signal, onWaiting: show }
     await this.#tools.faults.carryOut({ killedBy, killAt, delayedBy }, stage)
   }
 
@@ -313,9 +326,9 @@ export class StagePass implements ReleasedStage {
     const { runtime, mesh, exchange, finalReports } = this.#tools
     const { sequence, members, makeUp } = this.event
     finalReports.last = content
-    const told = reportForDecision(content, runtime.start.spec, members.length)
-    const { result, payload } = told
-    if (!hasBegun(result)) return told
+    const encoded = reportForDecision(content, runtime.start.spec, members.length)
+    const { result, payload } = encoded
+    if (!hasBegun(result)) return encoded
 
     // A serial number marks the report as an edition. Without one, it would tell a successor that the work is done.
     const isUnfinished = afterStop(this.signal) === 'hand over' && result.code === 'CANCELLED'
@@ -326,20 +339,20 @@ export class StagePass implements ReleasedStage {
     // process may end at any moment.
     const usualCopies = mesh.status().role === 'leader' ? 1 : 0
     exchange.publishFinal(report, content, this.signal.aborted ? members.length : usualCopies)
-    return told
+    return encoded
   }
 
   /** Stores the parts of a final report that the journal won't have. */
-  #keepOwn(told: ToldReport): void {
+  #keepOwn(encoded: ToldReport): void {
     const { runtime, recorder } = this.#tools
-    recorder.write('the own report', (results) => results?.folder.keepOwn(runtime.agent, this.event.sequence, told))
+    recorder.write('the own report', (results) => results?.folder.keepOwn(runtime.agent, this.event.sequence, encoded))
   }
 
   #logFinished({ status, seconds, reason, code }: StageResult, { result, skipped }: ReportContent): void {
     const { ops, bytes, errors } = sumOf(result.stats)
     this.#tools.observers.log({
       event: 'stage.finished',
-      ...this.#place(),
+      ...this.#logFields(),
       ...{ status, ops, bytes, errors, seconds },
       ...(status !== 'ok' && { reason, code }),
       ...(skipped !== undefined && { skipped }),
@@ -347,25 +360,27 @@ export class StagePass implements ReleasedStage {
   }
 
   /** Returns the fields with which the log names this stage. */
-  #place(): { plan: number; sequence: number; stage: string } {
+  #logFields(): { plan: number; sequence: number; stage: string } {
     const { plan, spec } = this.runtime.start
     const { sequence } = this.event
     return { plan: plan.number, sequence, stage: spec.stages[sequence - 1]?.name ?? `stage ${sequence}` }
   }
 
   /** Remembers the stage's progress, and passes it to the observers. */
-  #tell(progress: StageProgress): void {
+  #showProgress(progress: StageProgress): void {
     this.#progress = progress
     this.#tools.observers.progress(this.#tools.progressReports.next(this.event.sequence, progress))
   }
 
+  /** Tells the barrier that this agent has finished. `payload`: its encoded report; empty if it has none. */
   #ready(status: StageResult['status'], payload: string): void {
     this.mesh.ready(this.event.plan, this.event.sequence, status, payload)
   }
 
   async #armNext(members = this.event.members): Promise<void> {
     const next = this.event.sequence + 1
-    if (next <= this.runtime.start.spec.stages.length) await atMost(ARM_AHEAD_MS, this.runtime.armAhead(next, members))
+    if (next <= this.runtime.start.spec.stages.length)
+      await atMost(ARM_AHEAD_MS, this.runtime.armer.armAhead(next, members))
   }
 }
 

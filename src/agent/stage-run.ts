@@ -33,7 +33,7 @@ export async function runFrom(
     const hasCommands = runtime.submitterCommands(sequence).length > 0
     const tellsStart = hasCommands && runtime.waitsUntilArmed(sequence) && !runtime.planned(sequence)?.isDelayed
 
-    const armed = await unlessAborted(signal, runtime.arm(sequence, members, start.lateByMs))
+    const armed = await unlessAborted(signal, runtime.armer.arm(sequence, members, start.lateByMs))
     return await armed.run({
       startAt: start.startAt,
       offsetMs: start.offsetMs,

@@ -1,4 +1,9 @@
-/** When this agent starts a stage: at the agreed time, when all agents are armed, or in the middle of it if the agent has come back. */
+/**
+ * Finds out when this agent starts the load of a stage. There are three kinds of start:
+ * - announced: the release of the barrier names the time. That is the usual one.
+ * - common: the arming may take long, as with a listing. Each agent says when it is armed, and then the leader names the time.
+ * - late: this process was admitted in the middle of the stage, and joins the running load.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { atEnd, NOT_BEGUN, now } from '../io/mod.ts'
@@ -9,17 +14,19 @@ import type { AgentRuntime } from './agent-runtime.ts'
 import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
 import type { RunStage } from './plan-course.ts'
 
-/** A start that is further away is computed again this long before it, with the clock offset known by then. */
+/** An announced start is computed again this long before it, with the clock offset known by then. */
 const REFINE_AHEAD_MS = 60
-/** The time that a second arming needs. The first has asked the other agents for what they know. */
+/** A late process arms again once it knows how late it is. That takes this long, because the first arming has done the slow part. */
 const ARM_AGAIN_MS = 200
-/** A quicker arming reports no progress. */
+/** An arming begins to report its progress after this time. */
 const QUIET_MS = 200
 /** An agent that learns a start at most this late does its whole load, ms. */
 const IN_TIME_MS = 500
 /** A healthy but busy host may be this late, ms. Up to this share of the load, that isn't an absence. */
 const BUSY_MS = 2000
 const BUSY_SHARE = 0.1
+/** Rounding may put two equal times this far apart. */
+const ROUNDING_MS = 0.002
 
 export interface Start {
   /** Own clock, ms. */
@@ -54,22 +61,23 @@ export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
   if (event.late !== undefined) return await lateStart(stage, event.late.byMs)
 
   // If the members have changed, the stage is armed again in the time until its start.
-  runtime.arm(event.sequence, event.members).catch(() => {})
+  runtime.armer.arm(event.sequence, event.members).catch(() => {})
   const announced = await announcedStart(stage)
   // A stage has only one common start, and a make-up comes after it.
   if (event.makeUp === undefined && runtime.waitsUntilArmed(event.sequence)) {
     const common = await commonStart(stage)
-    return common === null ? announced : withMiss(stage, common)
+    return common === null ? announced : markedIfMissed(stage, common)
   }
 
   // Without a measured offset, a start that has passed may only show that the clocks differ.
   // An announced offset of 0 may mean "not measured", so it only counts if the mesh has measured 0 too.
   const isOffsetMeasured = announced.offsetMs !== 0 || stage.mesh.status().clock?.offsetMs === 0
-  return isOffsetMeasured ? withMiss(stage, announced) : announced
+  return isOffsetMeasured ? markedIfMissed(stage, announced) : announced
 }
 
 /** Marks a start as missed if it has passed too long ago for this agent to do its whole load. */
-function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Start {
+function markedIfMissed({ event, runtime, mesh }: ReleasedStage, start: Start): Start {
+  // Hosts with many agents get this much more time.
   const crowdedMs = mesh.crowdedMs()
   const lateMs = now() - start.startAt - crowdedMs
   if (lateMs <= IN_TIME_MS || event.members.length === 1) return start
@@ -94,15 +102,15 @@ async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): 
   // The offset is measured to the current leader, but `runtime.start.startAt` is by the clock of the leader that started the plan.
   if (clock === null || leader?.peer !== runtime.start.ballot.peer) return announced
 
-  // A new measurement has had no time to drift.
-  const errorMs = clock.offsetMs === offsetMs ? offsetErrorMs : undefined
+  // The announced error includes the drift of the clocks. A new measurement has had no time to drift, so its error is half a round trip.
+  const errorOfKeptOffsetMs = clock.offsetMs === offsetMs ? offsetErrorMs : undefined
   const announcedByLeaderClock = startAt + offsetMs
   // Without a measurement, the core has cut the wait short if the leader's clock is ahead. No stage starts before the plan does.
   const startByLeaderClock = Math.max(announcedByLeaderClock, runtime.start.startAt)
   return {
     startAt: startByLeaderClock - clock.offsetMs,
     offsetMs: clock.offsetMs,
-    offsetErrorMs: errorMs ?? clock.roundTripMs / 2,
+    offsetErrorMs: errorOfKeptOffsetMs ?? clock.roundTripMs / 2,
   }
 }
 
@@ -115,7 +123,7 @@ async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
   const { sequence, members, offsetMs, offsetErrorMs } = event
   if (runtime.waitsUntilArmed(sequence)) {
     // The others may have listed for an hour, or still be listing. Only the leader knows when their load begins.
-    const common = await commonStart(stage, 0)
+    const common = await commonStart(stage, { lateByMs: 0 })
     if (common === null) return { startAt: now(), offsetMs, offsetErrorMs, lateByMs: 0 }
 
     // If the others wrote their first objects for 20 s, a process that enters at second 50 is only 30 s late for the load.
@@ -125,13 +133,14 @@ async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
     return { startAt, offsetMs, offsetErrorMs, lateByMs: Math.max(0, startAt - common.startAt - loadAfterMs) }
   }
 
-  await runtime.arm(sequence, members, byMs).catch(() => {})
+  await runtime.armer.arm(sequence, members, byMs).catch(() => {})
+  // If the arming has lasted past the planned entry, the process enters later.
   const delayMs = now() > event.startAt ? now() + ARM_AGAIN_MS - event.startAt : 0
   return { startAt: event.startAt + delayMs, offsetMs, offsetErrorMs, lateByMs: byMs + delayMs }
 }
 
 /** Finishes the arming, and waits for the other agents. Null if the stage has failed or was cancelled: it then waits for nobody. */
-async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Start | null> {
+async function commonStart(stage: ReleasedStage, { lateByMs }: Pick<Start, 'lateByMs'> = {}): Promise<Start | null> {
   const { event, runtime, signal } = stage
   let progress: StageProgress = NOT_BEGUN
   const onListed = (listed: number): void => {
@@ -148,7 +157,7 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
   using _reporting = atEnd(() => clearTimeout(timer))
 
   try {
-    const armed = await unlessAborted(signal, runtime.arm(event.sequence, event.members, lateByMs))
+    const armed = await unlessAborted(signal, runtime.armer.arm(event.sequence, event.members, lateByMs))
     if (!(await armed.finishArming({ signal, onListed, onLocked }))) return null
     progress = { ...progress, isArmed: true }
     return await untilAllArmed(stage)
@@ -159,17 +168,17 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
 
 /** Tells the leader that this agent is armed, and returns the common start that the leader answers with. */
 async function untilAllArmed({ event, mesh, signal }: ReleasedStage): Promise<Start> {
-  const told = Promise.withResolvers<Start>()
+  const answer = Promise.withResolvers<Start>()
   using _listening = atEnd(
     mesh.onEvent((one) => {
       if (one.type !== 'start_load') return
       const offsetErrorMs = one.offsetMs === null ? event.offsetErrorMs : one.offsetErrorMs
-      told.resolve({ startAt: one.startAt, offsetMs: one.offsetMs ?? event.offsetMs, offsetErrorMs })
+      answer.resolve({ startAt: one.startAt, offsetMs: one.offsetMs ?? event.offsetMs, offsetErrorMs })
     }),
   )
   signal.throwIfAborted()
   mesh.loadArmed(event.plan, event.sequence)
-  return await unlessAborted(signal, told.promise)
+  return await unlessAborted(signal, answer.promise)
 }
 
 /** Tells whether a stage has run for any time. One that was cancelled before its start hasn't, and has no results. */
@@ -179,8 +188,10 @@ export function hasBegun({ startedAt, endedAt }: StageResult): boolean {
 
 /**
  * Tells whether a process that joined a stage late did no work in it: its result is ok, and it ended at the moment that it joined. That
- * happens if the engine can't enter the stage midway. The margin only allows for rounding.
+ * happens if the engine can't enter the stage midway.
  */
 export function hasSatOut({ status, startedAt, endedAt, lateByMs }: StageResult): boolean {
-  return status === 'ok' && lateByMs !== undefined && endedAt - startedAt - lateByMs < 0.002
+  if (status !== 'ok' || lateByMs === undefined) return false
+  const workedMs = endedAt - startedAt - lateByMs
+  return workedMs < ROUNDING_MS
 }

@@ -2,7 +2,10 @@
  * Decides which steps of a load curve, or rounds of a stage, are left out, and the rates of a search. It only reads reports that decisions
  * contain, so all members come to the same result, also under a new leader.
  *
- * A curve has steps, such as one for each concurrency. Each step has a series of iterations: its runs, or its rounds.
+ * A curve has steps, such as one for each concurrency. Each step has a series of iterations: its runs, or its rounds. Three rules read them:
+ * - `until_steady` ends a series of rounds when their rates are steady (`#judgeRound`).
+ * - `stop_when` ends a curve after a step, such as one whose latency is too high (`judgeStep`).
+ * - A search chooses the rate of its next step from the steps so far, or ends (`#search`).
  */
 
 import { isFinal, type ReleaseDecision, type StartDecision } from '../barrier/mod.ts'
@@ -51,6 +54,7 @@ class Series {
   end: End | undefined
 }
 
+/** `agents`: how many agents work in it; 0 for all. `steady`: null unless it is a round. */
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
   readonly curve: Curve
   readonly series: Series
@@ -58,6 +62,7 @@ interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agen
   readonly step: string
 }
 
+type SteadyRule = NonNullable<Iteration['steady']>
 /** The rate of one agent, and how many have reported. */
 type Rate = StepRate & { readonly agents?: number }
 
@@ -70,22 +75,18 @@ type Run = StepRun & { readonly agents: number }
 /** A round in which no operation ended. It counts, or the rounds around it would look steady. */
 const STANDSTILL: StepRate = { opsPerSecond: 0, p99Ns: Number.POSITIVE_INFINITY }
 
-/**
- * Reads the agreed results of each iteration, and decides which later steps of a load curve or rounds of a stage are left out, and which
- * rate a search tries next.
- */
 export class StepWatch {
   readonly #iterations: readonly Iteration[]
   /** The number of members of each iteration, by its sequence. */
-  readonly #members = new Map<number, number>()
+  readonly #memberCounts = new Map<number, number>()
   /** Names of the agents at the start. Their order says who works if only some do. */
-  #order: readonly string[] = []
+  #roster: readonly string[] = []
   /** The members that began the running iteration. */
-  #began: StartDecision['members'] = []
+  #beganWith: StartDecision['members'] = []
   /** The number of members that begin the next iteration. */
-  #nextMembers = 0
-  /** The rate that a search has chosen for each step but its first. */
-  readonly #searched = new Map<string, number>()
+  #nextMemberCount = 0
+  /** The rate that a search has chosen for each step but its first, by `Iteration.step`. */
+  readonly #searchedRates = new Map<string, number>()
 
   constructor(
     { outline, stages }: Pick<Plan, 'outline' | 'stages'> = { outline: { name: '', stages: [] }, stages: [] },
@@ -95,8 +96,10 @@ export class StepWatch {
     this.#iterations = outline.stages.flatMap(({ iterations, steady }, at) =>
       iterations.map((one) => {
         const { stopWhen = null, agents = 0 } = stages[one.sequence - 1] ?? {}
-        const curveKey = JSON.stringify([at, one.part, one.steps.slice(1)])
-        const step = `${curveKey} ${JSON.stringify(one.steps[0])}`
+        // The first setting changes along a curve. Each combination of the other settings has a curve of its own.
+        const [ownSetting, ...otherSettings] = one.steps
+        const curveKey = JSON.stringify([at, one.part, otherSettings])
+        const step = `${curveKey} ${JSON.stringify(ownSetting)}`
         const curve = curves.getOrInsert(curveKey, new Curve())
         const series = allSeries.getOrInsert(`${step} ${one.repeat?.word}`, new Series())
         return { ...one, stopWhen, agents, steady: one.repeat?.word === 'round' ? steady : null, curve, step, series }
@@ -109,28 +112,24 @@ export class StepWatch {
    * of the next iteration.
    */
   note(decision: StartDecision | ReleaseDecision, members: StartDecision['members'] = decision.members): void {
-    this.#nextMembers = members.length
-    if (decision.kind === 'start') this.#order = members.map(({ name }) => name)
+    this.#nextMemberCount = members.length
+    if (decision.kind === 'start') this.#roster = members.map(({ name }) => name)
     else if (this.mayEndAfter(decision.sequence)) this.#judge(decision)
-    this.#began = members
+    this.#beganWith = members
   }
 
-  /**
-   * Applies the rules of a finished iteration: ends its rounds if they are steady, and after the last run of a step ends the curve or
-   * continues the search.
-   */
+  /** Applies the three rules to a finished iteration. Those for steps only act after a step's last run. */
   #judge(decision: ReleaseDecision): void {
     const { sequence } = decision
     const iteration = this.#iterations[sequence - 1]
     if (iteration === undefined || endBefore(iteration) !== undefined) return
-    const { stopWhen, steady, step, series, repeat } = iteration
+    const { stopWhen, step, series } = iteration
     const loads = loadsIn(decision)
 
-    const isRound = steady !== null && this.reasonToSkip(sequence) === undefined
-    const rate = rateOfAgents(loads) ?? (isRound ? STANDSTILL : null)
-    if (rate !== null) series.rates.push(rate)
-    const isSteady = steady !== null && rate !== null && reasonToStop({ ...NEVER, steady }, series.rates) !== null
-    if (isSteady) series.end = { sequence, reason: `steady after ${repeat?.number} rounds` }
+    if (iteration.steady === null) {
+      const rate = rateOfAgents(loads)
+      if (rate !== null) series.rates.push(rate)
+    } else this.#judgeRound(iteration, iteration.steady, loads)
 
     if (stopWhen == null) return
     const isSearch = stopWhen.searchFrom !== undefined
@@ -143,19 +142,31 @@ export class StepWatch {
     else judgeStep(iteration, stopWhen)
   }
 
+  /** Records the rate of a round, and ends the series if its last rounds are steady. */
+  #judgeRound({ sequence, series, repeat }: Iteration, steady: SteadyRule, loads: readonly ProcessLoad[]): void {
+    const hasRun = this.reasonToSkip(sequence) === undefined
+    const rate = rateOfAgents(loads) ?? (hasRun ? STANDSTILL : null)
+    if (rate === null) return
+
+    series.rates.push(rate)
+    const isSteady = reasonToStop({ ...NEVER, steady }, series.rates) !== null
+    if (isSteady) series.end = { sequence, reason: `steady after ${repeat?.number} rounds` }
+  }
+
   /** Describes a finished iteration as the results do. Agents that were back in time, or that a planned fault has hit, don't count as workers. */
   #runOf(decision: ReleaseDecision, loads: readonly ProcessLoad[], iteration: Iteration): Run {
     const { sequence, excluded, reports } = decision
-    const working = this.#order
-      .filter((name) => this.#began.some((one) => one.name === name))
+    const working = this.#roster
+      .filter((name) => this.#beganWith.some((one) => one.name === name))
       .slice(0, iteration.agents || undefined)
     const workers = working.flatMap((name) => {
       const finals = reports.filter((one) => one.sequence === sequence && one.name === name && isFinal(one))
       const losses = excluded.filter((one) => one.name === name)
-      const isBack = losses.length > 0 && losses.every(({ backAt = Number.NaN, dueAt = 0 }) => backAt <= dueAt)
-      const steps = losses.length === 0 ? [] : finals.map(({ payload }) => stepIn(payload))
-      const isPlanned = steps.some(({ killedBy, delayedBy }) => (killedBy ?? delayedBy) !== undefined)
-      if (isBack || isPlanned) return []
+      const isBackInTime =
+        losses.length > 0 && losses.every(({ backAt, dueAt = 0 }) => backAt !== undefined && backAt <= dueAt)
+      const ownReports = losses.length === 0 ? [] : finals.map(({ payload }) => stepIn(payload))
+      const hadPlannedFault = ownReports.some(({ killedBy, delayedBy }) => (killedBy ?? delayedBy) !== undefined)
+      if (isBackInTime || hadPlannedFault) return []
 
       const isDone = finals[0]?.status === 'ok' && losses.every(({ backAt }) => backAt === undefined)
       return { name, isDone, hungMs: loads.findLast((load) => load.name === name)?.hungMs }
@@ -176,11 +187,13 @@ export class StepWatch {
   /** Gives the next step of a search its rate, or ends the search. Call it when the last run of a step is decided. */
   #search(iteration: Iteration, { sequence, members, returned = [] }: ReleaseDecision, runs: readonly Run[]): void {
     const { curve, step, stopWhen } = iteration
+    // Whether the storage has carried this step within the limit on its p99.
     const isWithin = outsideOf(runs, (stopWhen?.p99AboveMs ?? 0) * 1000) === null
-    const agents = workingIn(iteration, this.#nextMembers)
+    const agents = workingIn(iteration, this.#nextMemberCount)
     // If an agent was lost, the storage surely carried the load of the others, and at most that of all.
     const stayed = workingIn(iteration, members.length - returned.length)
-    const total = (this.rateOf(sequence) ?? 0) * (isWithin ? stayed : (runs[0]?.agents ?? agents))
+    const began = runs[0]?.agents ?? agents
+    const total = (this.rateOf(sequence) ?? 0) * (isWithin ? stayed : began)
     curve.tried.push({ total, isWithin })
 
     const later = this.#iterations.slice(sequence).filter((one) => one.curve === curve && one.step !== step)
@@ -188,7 +201,7 @@ export class StepWatch {
     const next = nextSearchRate(curve.tried, agents, stepsLeft, lowestRateOf(stopWhen ?? NEVER))
     const [following] = later
     if ('ended' in next) curve.end = { sequence, reason: next.ended }
-    else if (following !== undefined) this.#searched.set(following.step, next.rate)
+    else if (following !== undefined) this.#searchedRates.set(following.step, next.rate)
   }
 
   /** The rate of each agent in a step of a search. Null until the step before it is decided; undefined outside a search. */
@@ -196,17 +209,15 @@ export class StepWatch {
     const { curve, step = '', stopWhen } = this.#iterations[sequence - 1] ?? {}
     if (stopWhen?.searchFrom === undefined) return undefined
     const isFirst = this.#iterations.find((one) => one.curve === curve)?.step === step
-    return isFirst ? stopWhen.searchFrom : (this.#searched.get(step) ?? null)
+    return isFirst ? stopWhen.searchFrom : (this.#searchedRates.get(step) ?? null)
   }
 
   /** Records how many members an iteration has. Call it when the stage is armed. If it is armed again, the last call counts. */
   noteMembers(sequence: number, count: number): void {
-    this.#members.set(sequence, count)
+    this.#memberCounts.set(sequence, count)
   }
 
-  /**
-   * Tells whether a rule (`stop_when` or `until_steady`) reads this iteration's results, so that its curve or its rounds may end after it.
-   */
+  /** Tells whether `stop_when` or `until_steady` reads this iteration's results, so that its curve or its rounds may end after it. */
   mayEndAfter(sequence: number): boolean {
     const { stopWhen = null, steady = null } = this.#iterations[sequence - 1] ?? {}
     return stopWhen !== null || steady !== null
@@ -215,7 +226,7 @@ export class StepWatch {
   /** Why an iteration is left out; undefined if it runs. */
   reasonToSkip(sequence: number): string | undefined {
     const iteration = this.#iterations[sequence - 1]
-    const members = this.#members.get(sequence) ?? Number.POSITIVE_INFINITY
+    const members = this.#memberCounts.get(sequence) ?? Number.POSITIVE_INFINITY
     if (members < (iteration?.agents ?? 0)) return `the run had only ${plural(members, 'agent')}`
     return iteration && endBefore(iteration)
   }
@@ -236,11 +247,12 @@ function judgeStep(iteration: Iteration, stopWhen: StopRule): void {
   const overload = curve.hasGoodStep ? overloadIn(runs) : null
   curve.hasGoodStep ||= wasCarried(runs)
 
-  const leftOut = stopWhen.p99AboveMs === null ? null : leftOutOf(runs, stopWhen.p99AboveMs * 1000)
-  const hasRate = !leftOut && series.rates.length > 0
+  // If agents have hung or not finished, the step has no rate to compare.
+  const lateAgents = stopWhen.p99AboveMs === null ? null : leftOutOf(runs, stopWhen.p99AboveMs * 1000)
+  const hasRate = !lateAgents && series.rates.length > 0
   if (hasRate) curve.rates.push(medianRate(countedIn(iteration, series.rates), steps[0]?.setting === 'agents'))
 
-  const outside = overload ?? leftOut
+  const outside = overload ?? lateAgents
   const ofRates = hasRate ? reasonToStop(stopWhen, curve.rates) : null
   const reason = outside ? describeOutside(outsideValues(outside)) : ofRates
   if (reason !== null) curve.end = { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` }

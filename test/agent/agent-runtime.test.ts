@@ -79,7 +79,7 @@ it('arms a stage without touching storage, and runs it with the current members'
   await runtime.ready()
   expect(existsSync(`${folder}/data`)).toBe(false)
   runtime.logOperations(() => Promise.resolve(null))
-  const alone = await runtime.arm(1, members.slice(0, 1))
+  const alone = await runtime.armer.arm(1, members.slice(0, 1))
   const result = await alone.run(options)
   await runtime.close()
   expect(result).toMatchObject({ status: 'ok', warnings: [], objects: { created: 4 } })
@@ -89,12 +89,12 @@ it('arms a stage without touching storage, and runs it with the current members'
 it.each(['late', 'failed'])('reads no objects of a member whose prepare was %s', async (how) => {
   const read = "{ name: read, order: 2, type: hybrid, expected_tasks: 200, workload: [{ op: get, path: '*' }] }"
   const runtime = runtimeOf(yaml.replace('}] }] }', `}] }, ${read}] }`))
-  await (await runtime.arm(1, members)).run(options)
+  await (await runtime.armer.arm(1, members)).run(options)
   expect(readdirSync(`${folder}/data`).filter((name) => name !== '.paceline-in-use')).toHaveLength(2)
   // Armed ahead, before it is known who was ready.
-  await runtime.arm(2, members)
+  await runtime.armer.arm(2, members)
   runtime.note(releaseOf(how === 'late' ? ['peer-a'] : ['peer-a', 'peer-b'], how === 'failed' ? ['peer-b'] : []))
-  const result = await (await runtime.arm(2, members)).run(options)
+  const result = await (await runtime.armer.arm(2, members)).run(options)
   await runtime.close()
   expect(result.stats.map(({ count, errors }) => ({ count, errors }))).toEqual([{ count: 200, errors: 0 }])
   expect(result.warnings.join()).toContain('b did not finish its share')
@@ -106,7 +106,7 @@ it('cleans up the objects of a member that has gone', async () => {
   const section = `prepare: { ensure_objects: [{ base_uri: ${target}, count: 4 }] }`
   const stages = 'distributed: { tree_creation_mode: isolated, stages: [{ order: 1, type: cleanup }] }'
   const runtime = runtimeOf(`target: ${target}\n${section}\n${stages}`)
-  const alone = await runtime.arm(1, members.slice(0, 1))
+  const alone = await runtime.armer.arm(1, members.slice(0, 1))
   const result = await alone.run(options)
   await runtime.close()
   expect(result).toMatchObject({ status: 'ok', objects: { deleted: 1 } })
@@ -126,7 +126,7 @@ it('can be closed if the plan does not start, and created again', async () => {
 it('is ready at once if the plan cannot be read, and the stage reports why', async () => {
   const runtime = runtimeOf('nothing: of use')
   await runtime.ready()
-  await expect(runtime.arm(1, members)).rejects.toThrow('nothing')
+  await expect(runtime.armer.arm(1, members)).rejects.toThrow('nothing')
   await runtime.close()
 })
 
@@ -134,7 +134,7 @@ it('fails the validation if this version differs from that of the leader', async
   const validation = `{ target: '${target}', distributed: { stages: [{ order: 1, type: validation }] } }`
   const endOf = async (version: string | undefined) => {
     const runtime = runtimeOf(validation, (peer) => (peer === 'peer-a' ? version : 'none of it'))
-    const result = await (await runtime.arm(1, members)).run(options)
+    const result = await (await runtime.armer.arm(1, members)).run(options)
     await runtime.close()
     return result
   }
@@ -156,8 +156,8 @@ stages:
   await runtime.ready()
   expect(readdirSync(`${folder}/data`)).toEqual([])
   const alone = members.slice(0, 1)
-  await (await runtime.arm(1, alone)).run(options)
-  const result = await (await runtime.arm(2, alone)).run(options)
+  await (await runtime.armer.arm(1, alone)).run(options)
+  const result = await (await runtime.armer.arm(2, alone)).run(options)
   await runtime.close()
   expect(result).toMatchObject({ status: 'ok', failures: [], reach: { syncs: 'some' } })
   expect(result.diagnostics?.map(({ code }) => code)).toContain('DIRECT_NOT_USED')

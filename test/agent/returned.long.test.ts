@@ -47,7 +47,7 @@ async function play(text: (folder: string) => string, lostAt: number, hadReporte
     const startAt = now()
     const reports = await Promise.all(
       working.map(async ({ peer, name }): Promise<StageReport> => {
-        const armed = await runtimes.get(name)?.arm(sequence, members)
+        const armed = await runtimes.get(name)?.armer.arm(sequence, members)
         const result = await armed?.run({ startAt, signal: new AbortController().signal })
         if (result === undefined) throw new Error(`${name} has no runtime`)
         expect([result.reason, sumOf(result.stats).errors], `${name} in stage ${sequence}`).toEqual(['', 0])

@@ -51,7 +51,7 @@ export function startPlan(
   const step = async (): Promise<StageResult[]> => {
     const position = plan.stages[done++]?.position ?? -1
     const options = { startAt: 0, signal: new AbortController().signal }
-    const running = runtimes.map(async (runtime) => (await runtime.arm(position, members)).run(options))
+    const running = runtimes.map(async (runtime) => (await runtime.armer.arm(position, members)).run(options))
     const results = await Promise.all(running)
     release(position, results)
     return results

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { command } from '../../src/cli/arguments/command.ts'
 import { COMMANDS } from '../../src/cli/arguments/command-table.ts'
-import { command } from '../../src/cli/arguments/common-flags.ts'
 import { describeFlag, duration, flag, seconds, share, size, toggle } from '../../src/cli/arguments/flags.ts'
 import { load } from '../../src/cli/arguments/load-command.ts'
 import { type LoadLine, lineText } from '../../src/cli/commands/load/line.ts'

@@ -44,7 +44,7 @@ async function run(yaml: string, agents: readonly string[] = ['a'], number = 1):
   try {
     const results: StageResult[][] = []
     for (const { position } of plan.stages) {
-      const armed = await Promise.all(runtimes.map((runtime) => runtime.arm(position, members)))
+      const armed = await Promise.all(runtimes.map((runtime) => runtime.armer.arm(position, members)))
       const options = { startAt: 0, signal: new AbortController().signal }
       results.push(await Promise.all(armed.map((stage) => stage.run(options))))
     }

@@ -183,7 +183,7 @@ class World {
       const onEdition = (one: Edition): void => {
         if (!isCutOff || now() <= loadAt + cut.atMs) editions.push(one)
       }
-      const armed = await runtime.arm(sequence, members)
+      const armed = await runtime.armer.arm(sequence, members)
       const measured = await armed.run({
         startAt: startAt + (agents[index]?.lateMs ?? 0),
         signal: death.signal,
@@ -201,7 +201,7 @@ class World {
 
       await wait(Math.max(0, loadAt + kill.backAtMs - LEAD_MS - now()))
       const lateByMs = engineNow() + LEAD_MS - startAt
-      const successor = await runtime.arm(sequence, members, lateByMs)
+      const successor = await runtime.armer.arm(sequence, members, lateByMs)
       const rest = await successor.run({ startAt: startAt + lateByMs, signal: new AbortController().signal })
       return hasSatOut(rest) ? left : [...left, reportOf(`${agent}-2`, rest)]
     }

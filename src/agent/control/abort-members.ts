@@ -19,7 +19,9 @@ interface Unconfirmed {
 }
 
 export type AbortOutcome =
+  /** No plan was running. */
   | { readonly kind: 'idle' }
+  /** A plan was still waiting for its agents, and is cancelled. */
   | { readonly kind: 'withdrawn' }
   | {
       readonly kind: 'ended'
@@ -35,7 +37,7 @@ export type AbortOutcome =
   | { readonly kind: 'unknown'; readonly silent: readonly string[] }
 
 /** If an abort takes longer, the caller is told whom it waits for. */
-const TELL_AFTER_MS = 2000
+const NAME_AWAITED_AFTER_MS = 2000
 /** Once one member has the decision, the others get this long to answer. The decision says enough about those that don't. */
 const OTHERS_MS = 2000
 
@@ -66,7 +68,7 @@ export async function askMembers(
 
   // Busy peers may need longer than this to say who the members are.
   let awaited: string[] = []
-  while (awaited.length === 0 && (await atMost(TELL_AFTER_MS, outcome)) === 'late') awaited = abort.awaited()
+  while (awaited.length === 0 && (await atMost(NAME_AWAITED_AFTER_MS, outcome)) === 'late') awaited = abort.awaited()
   if (awaited.length > 0) onWaiting(awaited)
   return await outcome
 }
@@ -76,17 +78,18 @@ class MemberAbort {
   readonly #mesh: AskedMesh & Pick<Mesh, 'crowdedMs'>
   readonly #reason: string
   readonly #stopper: AgentStopper
+  /** Null for a peer that has died, or hasn't answered in time. */
   readonly #answers = new Map<PeerId, StopAnswer>()
   /** Resolves with the first answer that has the group's decision. */
   readonly #decided = Promise.withResolvers<void>()
   /** The status of a member of the running plan. Null until one has answered. */
-  #running: CoreStatus | null = null
+  #memberStatus: CoreStatus | null = null
   /** The members that the leader last waited for. Null if no leader was heard. */
-  #awaited: readonly PeerId[] | null = null
+  #awaitedByLeader: readonly PeerId[] | null = null
   /** The members that may still be working, by all answers so far. Null before the first answer. */
   #stillWorking: ReadonlySet<PeerId> | null = null
   /** The peers that have told their status. */
-  readonly #heard = new Set<PeerId>()
+  readonly #withStatus = new Set<PeerId>()
 
   constructor(mesh: AskedMesh & Pick<Mesh, 'crowdedMs'>, reason: string, over: AbortSignal) {
     this.#mesh = mesh
@@ -97,14 +100,15 @@ class MemberAbort {
   /** Asks all peers for their status, and each member to abort. If no plan runs, it withdraws one that waits for agents. */
   async run(): Promise<AbortOutcome> {
     const rows = await askPeers(this.#mesh, (peer, { core }) => {
-      this.#heard.add(peer.peerId)
-      if (core.sequence === 0) return
-      this.#running ??= core
+      this.#withStatus.add(peer.peerId)
+      const isInRunningPlan = core.sequence !== 0
+      if (!isInRunningPlan) return
+      this.#memberStatus ??= core
       void this.#ask(peer.peerId, peer.addrs)
     })
 
     const members = rows.filter(({ status }) => status !== null && status.core.plan !== null)
-    if (this.#running === null) {
+    if (this.#memberStatus === null) {
       // A start that is only proposed would be tried again while its submission is waiting.
       const waiting = rows.filter(({ status }) => status !== null && status.core.submissions.length > 0)
       for (const row of [...waiting, ...members]) {
@@ -115,41 +119,45 @@ class MemberAbort {
 
     // Members that are starved of CPU time tell no status, and the others take them for gone. They may still wake up and decide.
     const addresses = new Map(rows.map((row) => [row.peerId, addrsOf(row)]))
-    const unheard = this.#running.members.filter(({ peer }) => !this.#heard.has(peer) && !this.#hasStopped(peer))
+    const withoutStatus = this.#memberStatus.members.filter(
+      ({ peer }) => !this.#withStatus.has(peer) && !this.#hasStopped(peer),
+    )
     const answers = Promise.all([
       ...members.map((row) => this.#ask(row.peerId, addrsOf(row))),
-      ...unheard.map(({ peer }) => this.#ask(peer, addresses.get(peer) ?? [])),
+      ...withoutStatus.map(({ peer }) => this.#ask(peer, addresses.get(peer) ?? [])),
     ])
+    // Wait for all answers, but only a little longer once one has the decision.
     await Promise.race([answers, this.#decided.promise])
     await atMost(OTHERS_MS, answers)
     return this.#outcome(rows)
   }
 
-  /** The names of the members that the abort waits for. */
+  /** Returns the names of the members that hold up the abort: by the leader's word, or else those that haven't told their status. */
   awaited(): string[] {
-    const isAwaited = (peer: PeerId): boolean => this.#awaited?.includes(peer) ?? !this.#heard.has(peer)
-    const members = this.#running?.members ?? []
+    const isAwaited = (peer: PeerId): boolean => this.#awaitedByLeader?.includes(peer) ?? !this.#withStatus.has(peer)
+    const members = this.#memberStatus?.members ?? []
     return members.flatMap(({ peer, name }) => (isAwaited(peer) && !this.#answers.get(peer) ? name : []))
   }
 
-  /** Asks one peer to abort, and records its answer. */
+  /** Asks one peer to abort, and records its answer. A second call for a peer sends nothing, and gets the same answer. */
   async #ask(peerId: PeerId, addrs: readonly string[]): Promise<StopAnswer> {
-    const isHeard = this.#heard.has(peerId)
+    const hasToldStatus = this.#withStatus.has(peerId)
     // The plan may have ended on a peer that hasn't told its status. If the request names the plan, that peer says how.
-    const uid = isHeard ? undefined : this.#running?.plan?.uid
+    const uid = hasToldStatus ? undefined : this.#memberStatus?.plan?.uid
     const ending = { code: 'stopped', by: 'abort', text: this.#reason } as const
     const order: StopOrder = {
       request: { type: 'abort', ending, uid },
-      patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs()),
-      mayAnswer: () => !isHeard && !this.#hasStopped(peerId),
+      patienceMs: stopPatienceMs(this.#memberStatus?.members.length ?? 1, this.#mesh.crowdedMs()),
+      mayAnswer: () => !hasToldStatus && !this.#hasStopped(peerId),
       onDocument: (document) => {
-        if (document.type === 'digest') this.#awaited = document.digest.waiting
+        if (document.type === 'digest') this.#awaitedByLeader = document.digest.waiting
       },
     }
     const answer = await this.#stopper.ask({ peerId, addrs }, order)
 
     this.#answers.set(peerId, answer)
     if (answer?.type === 'finished' && answer.stillWorking !== undefined) {
+      // A member has stopped if any answer says so.
       const peers = answer.stillWorking.map(({ peer }) => peer)
       this.#stillWorking = new Set(peers.filter((peer) => this.#stillWorking?.has(peer) ?? true))
     }

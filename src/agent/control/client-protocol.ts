@@ -1,6 +1,8 @@
 /**
  * The protocol between clients (submit, status, abort) and nodes: JSON documents on one stream. The client sends one
- * request; the node answers with documents until it closes the stream.
+ * request (`requestSchema`); the node answers with documents (`documentSchema`) until it closes the stream.
+ *
+ * A `submit` gets its `outcome`, and then the same as a `follow`: each `decision`, with news such as `progress` between them, and `finished`.
  */
 
 import { deflateSync, inflateSync } from 'node:zlib'
@@ -83,6 +85,7 @@ export function parseRequest(document: unknown): ClientRequest | null {
 export const OPS_MAX = 16
 
 const count = z.number().min(0)
+/** A histogram of one operation's latencies. `counts` begins at the bin with the number `first`. */
 const bins = z.object({
   op: z.string().max(20),
   totalNs: count,
@@ -176,6 +179,7 @@ const closing = z.discriminatedUnion('type', [
 ])
 export type Closing = z.infer<typeof closing>
 
+/** All that a node sends to a client. */
 const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('outcome'), outcome: schemas.outcome }),
   z.object({ type: z.literal('decision'), decision: schemas.decision, unilateral: z.boolean(), waitedMs: z.number() }),
@@ -183,10 +187,11 @@ const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('members'), sequence, members: schemas.members }),
   /** A process with the name of an agent can't come back, because it has this version. */
   z.object({ type: z.literal('other_release'), name, version: name }),
+  /** The leader's summary of the open barrier: who is ready, and who isn't. */
   z.object({ type: z.literal('digest'), digest: schemas.digest }),
   /** Those that follow each other may travel as one document: see `severalOf`. */
   z.object({ type: z.literal('progress'), peer: z.string(), sequence, ...progressFields }),
-  /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */
+  /** A state that an agent has told the others during a stage. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */
   z.object({ type: z.literal('post'), post: postSchema }),
   /** Editions that the node holds, each with the samples that this stream hasn't brought yet. */
   z.object({ type: z.literal('editions'), editions: z.array(toldEditionSchema) }),
@@ -214,6 +219,7 @@ const documentSchema = z.discriminatedUnion('type', [
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
   ...closing.options,
+  /** The answer to `left_by`: the lock files that stay, with the agent that has left them. */
   z.object({ type: z.literal('left'), left: z.array(leftFiles.extend({ names: z.array(z.string()), agent: name })) }),
   z.object({ type: z.literal('status'), status: peerStatus }),
   /** The node's time in Unix ms, and the leader's clock minus its own, if it knows that. */
@@ -237,6 +243,7 @@ export function enqueue(queue: NodeDocument[], document: NodeDocument): void {
   queue[older === -1 ? queue.length : older] = document
 }
 
+/** Returns the index of the waiting document that this one replaces, or -1. */
 function placeOfOlder(queue: readonly NodeDocument[], document: NodeDocument): number {
   if (document.type === 'progress') {
     const { peer, sequence } = document
@@ -246,9 +253,7 @@ function placeOfOlder(queue: readonly NodeDocument[], document: NodeDocument): n
   return key === null ? -1 : queue.findIndex((one) => one.type === 'post' && stateKeyOf(one.post) === key)
 }
 
-/**
- * Checks a document from a node, and returns it with its type. Returns null if this version doesn't know it; clients ignore such documents.
- */
+/** Returns a document from a node as a checked one, or null if this version doesn't know it. Clients ignore those. */
 export function parseNodeDocument(document: unknown): NodeDocument | null {
   return documentSchema.safeParse(document).data ?? null
 }

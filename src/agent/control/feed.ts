@@ -1,6 +1,6 @@
 /**
- * What a node sends to clients that follow a plan. It keeps the decisions of the current and the last plan, so that a
- * client whose peer died can continue here.
+ * Sends a plan's decisions, progress and editions (the agents' results so far) to the clients that follow it on this node. It keeps the
+ * decisions of the current and the last plan, so that a client whose peer died can continue here.
  */
 
 import { EventEmitter, once } from 'node:events'
@@ -56,30 +56,26 @@ export const PROGRESS_INTERVAL_SECONDS = 1
 export const agentProgressSchema = z.object({ uid: z.string().max(256), sequence: z.number().int(), ...progressFields })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 
-/**
- * Sends a plan's decisions, progress and editions to the clients that follow it on this node. It keeps the decisions of the current and the
- * last plan for clients that come later.
- */
 export class PlanFeed {
   readonly #name: string
   readonly #leaderless: () => Leaderless | null
   /** The name of the last leader that was elected. */
   #leader: string | null = null
   readonly #agent: FedAgent
-  #records: readonly KeptPlan[] = []
+  #plans: readonly KeptPlan[] = []
   readonly #followers = new Set<Follower>()
   /** Resolves when the first client follows a plan. */
-  readonly #followed = Promise.withResolvers<void>()
+  readonly #firstFollower = Promise.withResolvers<void>()
   /** Latest progress of each agent in the latest plan. */
   readonly #progress = new Map<string, AgentProgress>()
-  /** Newest states on the channel of the latest plan. */
+  /** The newest states that agents have told each other during the latest plan, by `stateKeyOf`. */
   readonly #posts = new Map<string | null, Post>()
   /** The editions that this node holds in its latest plan. */
-  #held: { readonly plan: PlanRef; readonly editions: Editions } | null = null
+  #heldEditions: { readonly plan: PlanRef; readonly editions: Editions } | null = null
   /** Emits `start` for each plan. Any number of clients may wait for that. */
   readonly #starts = new EventEmitter().setMaxListeners(0)
 
-  /** `name`: of this node. `leaderless`: its current state. `agent`: the one that runs its stages. */
+  /** `name`: of this node. `leaderless`: tells how it waits for a leader; null if it has one. `agent`: the one that runs its stages. */
   constructor(name: string, leaderless: () => Leaderless | null, agent: FedAgent) {
     this.#agent = agent
     this.#name = name
@@ -95,15 +91,15 @@ export class PlanFeed {
 
   /** The current plan, or the last one. */
   get latest(): KeptPlan | null {
-    return this.#records.at(-1) ?? null
+    return this.#plans.at(-1) ?? null
   }
 
   bySubmission(submission: string): KeptPlan | null {
-    return this.#records.find((record) => record.start.spec.submission === submission) ?? null
+    return this.#plans.find((kept) => kept.start.spec.submission === submission) ?? null
   }
 
   byUid(uid: string | undefined): KeptPlan | null {
-    return this.#records.find(({ plan }) => plan.uid === uid) ?? null
+    return this.#plans.find(({ plan }) => plan.uid === uid) ?? null
   }
 
   /** Waits for the start of a submission's plan; null after the timeout. */
@@ -131,15 +127,15 @@ export class PlanFeed {
         const { plan, sequence, members } = event.change
         const document = { type: 'members', sequence, members } as const
         if (this.latest?.plan.uid === plan.uid) this.latest.members = document
-        this.#tell(plan, document)
+        this.#sendToFollowers(plan, document)
         return
       }
       case 'other_release':
         if (this.latest?.finished === null && mayReturnAs(this.latest.start, event.name))
-          this.#tell(this.latest.plan, event)
+          this.#sendToFollowers(this.latest.plan, event)
         return
       case 'progress':
-        this.#tell(event.digest.plan, { type: 'digest', digest: event.digest })
+        this.#sendToFollowers(event.digest.plan, { type: 'digest', digest: event.digest })
         return
       case 'leader_elected':
         this.#leader = event.name
@@ -155,18 +151,18 @@ export class PlanFeed {
   /** Records the progress of any agent, including this one, and sends it to the followers. */
   onProgress(peer: string, { uid, ...report }: AgentProgress): void {
     this.#progress.set(peer, { uid, sequence: report.sequence, progress: report.progress })
-    this.#tell({ uid }, { type: 'progress', peer, ...report })
+    this.#sendToFollowers({ uid }, { type: 'progress', peer, ...report })
   }
 
   /** Records a state on the channel that is news to this node, and sends it to the followers. */
   onPost(plan: PlanRef, post: Post): void {
     if (plan.uid === this.latest?.plan.uid) this.#posts.set(stateKeyOf(post), post)
-    this.#tell(plan, { type: 'post', post })
+    this.#sendToFollowers(plan, { type: 'post', post })
   }
 
   /** From now on, followers get all editions that this node holds. */
   onEditions(plan: PlanRef, editions: Editions): void {
-    this.#held = { plan, editions }
+    this.#heldEditions = { plan, editions }
     editions.listen(() => {
       for (const follower of this.#followersOf(plan)) follower.offer(editions)
     })
@@ -174,40 +170,41 @@ export class PlanFeed {
 
   /** Returns the editions that this node holds of an agent's last processes in a stage, each with all its samples. */
   editionsOf({ uid, sequence, name }: { uid: string; sequence: number; name: string }): ToldEdition[] {
-    const all = this.#held?.plan.uid === uid ? this.#held.editions.all() : []
+    const all = this.#heldEditions?.plan.uid === uid ? this.#heldEditions.editions.all() : []
     const own = all.filter(({ report }) => report.sequence === sequence && report.name === name)
     return own.slice(-EDITIONS_MAX).map((held) => new EditionCursor().tell(held))
   }
 
   /** Sends all decisions after sequence `after`, then everything new, until the plan ends or the client disconnects. */
-  follow(channel: ClientChannel, record: KeptPlan, after: number): void {
+  follow(channel: ClientChannel, kept: KeptPlan, after: number): void {
     const leaderless = () => {
-      const now = this.#leaderless()
-      return now !== null && now.plan.uid === record.plan.uid && now.sinceMs >= LEADERLESS_AFTER_MS ? now : null
+      const state = this.#leaderless()
+      const isLasting = state !== null && state.plan.uid === kept.plan.uid && state.sinceMs >= LEADERLESS_AFTER_MS
+      return isLasting ? state : null
     }
-    const follower = new Follower(channel, record.start, after, leaderless, () => this.#followers.delete(follower))
+    const follower = new Follower(channel, kept.start, after, leaderless, () => this.#followers.delete(follower))
     this.#followers.add(follower)
-    this.#followed.resolve()
-    record.clients.add(channel.peer)
-    for (const document of record.decisions) follower.push(document)
-    if (record.members !== undefined) follower.push(record.members)
-    for (const document of record.observed) follower.push(document)
+    this.#firstFollower.resolve()
+    kept.clients.add(channel.peer)
+    for (const document of kept.decisions) follower.push(document)
+    if (kept.members !== undefined) follower.push(kept.members)
+    for (const document of kept.observed) follower.push(document)
     // The client's last peer may have died with the writer of one of these.
-    if (record === this.latest) for (const post of this.#posts.values()) follower.push({ type: 'post', post })
-    if (record.finished !== null) return void this.#end(follower, record.finished)
+    if (kept === this.latest) for (const post of this.#posts.values()) follower.push({ type: 'post', post })
+    if (kept.finished !== null) return void this.#finishFollower(follower, kept.finished)
 
     // A takeover in the running stage is in no decision yet.
     const name = this.#leader
-    if (name !== null && name !== record.decisions.at(-1)?.decision.leader) follower.push({ type: 'leader', name })
+    if (name !== null && name !== kept.decisions.at(-1)?.decision.leader) follower.push({ type: 'leader', name })
     this.#offerEditions(follower)
   }
 
   #offerEditions(follower: Follower): void {
-    if (this.#held?.plan.uid === follower.plan.uid) follower.offer(this.#held.editions)
+    if (this.#heldEditions?.plan.uid === follower.plan.uid) follower.offer(this.#heldEditions.editions)
   }
 
-  /** If no decision has ended the plan, the editions are all that the client gets. The last one comes when the stage has stopped. */
-  async #end(follower: Follower, document: FinishedDocument): Promise<void> {
+  /** Sends the last editions and the end. Without a deciding quorum, editions are the only results, so it first lets the stage stop. */
+  async #finishFollower(follower: Follower, document: FinishedDocument): Promise<void> {
     if (!isDecided(document)) await atMost(STOP_MS, this.#agent.stageEnded())
     this.#offerEditions(follower)
     follower.end(document)
@@ -218,27 +215,28 @@ export class PlanFeed {
    * the submitter may still be on its way here.
    */
   async drain(timeoutMs: number): Promise<void> {
-    await atMost(timeoutMs, this.#followed.promise)
+    await atMost(timeoutMs, this.#firstFollower.promise)
     await atMost(timeoutMs, Promise.all([...this.#followers].map((follower) => follower.done)))
   }
 
+  /** Keeps and sends what an event says about another peer, such as that it has left. */
   #observe(event: MeshEvent): void {
-    const record = this.latest
-    if (record === null || record.finished !== null || record.observed.length >= OBSERVATIONS_MAX) return
+    const kept = this.latest
+    if (kept === null || kept.finished !== null || kept.observed.length >= OBSERVATIONS_MAX) return
     const observation = observationOf(event, this.#name, now())
     if (observation === null) return
     const document: ObservedDocument = { type: 'observed', observation }
-    record.observed.push(document)
-    this.#tell(record.plan, document)
+    kept.observed.push(document)
+    this.#sendToFollowers(kept.plan, document)
   }
 
   /** Begins the record of a plan, and forgets the oldest one. */
   #onStart(start: StartDecision, document: DecisionDocument): void {
     const { plan } = start
     // A node that was cut off gets all decisions again when it is admitted.
-    const others = this.#records.filter((record) => record.plan.uid !== plan.uid)
+    const others = this.#plans.filter((kept) => kept.plan.uid !== plan.uid)
     const started = { plan, start, decisions: [document], observed: [], clients: new Set<string>(), finished: null }
-    this.#records = [...others, started].slice(-PLANS_KEPT)
+    this.#plans = [...others, started].slice(-PLANS_KEPT)
 
     this.#progress.clear()
     this.#posts.clear()
@@ -253,23 +251,23 @@ export class PlanFeed {
       const thinned = topicOf(post)?.state?.thinned?.(post.message)
       this.#posts.set(key, { ...post, message: thinned ?? post.message })
     }
-    this.#tell(plan, document)
+    this.#sendToFollowers(plan, document)
   }
 
   #onFinished(event: PlanFinished): void {
     const { plan, status, ending, unilateral } = event
     const ofAbort = status === 'aborted' && { stillWorking: this.#agent.stillWorking(event) }
     const document: FinishedDocument = { type: 'finished', plan, status, ending, unilateral, ...ofAbort }
-    const record = this.byUid(plan.uid)
-    if (record !== null) record.finished = document
-    for (const follower of this.#followersOf(plan)) void this.#end(follower, document)
+    const kept = this.byUid(plan.uid)
+    if (kept !== null) kept.finished = document
+    for (const follower of this.#followersOf(plan)) void this.#finishFollower(follower, document)
   }
 
   #followersOf({ uid }: Pick<PlanRef, 'uid'>): Follower[] {
     return [...this.#followers].filter(({ plan }) => plan.uid === uid)
   }
 
-  #tell(plan: Pick<PlanRef, 'uid'>, document: NodeDocument): void {
+  #sendToFollowers(plan: Pick<PlanRef, 'uid'>, document: NodeDocument): void {
     for (const follower of this.#followersOf(plan)) follower.push(document)
   }
 }

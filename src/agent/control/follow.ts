@@ -33,10 +33,7 @@ export interface FollowOptions extends ClientNews {
   readonly onOverruled: (sequence: number) => void
   /** Gets the names of peers that are connected and may know the plan, but haven't answered for a while. */
   readonly onSilent: (names: readonly string[]) => void
-  /**
-   * Gets the name of a peer that still runs the plan with the group, after another one has completed it alone. The client waits for that
-   * peer.
-   */
+  /** Gets the name of a peer that is awaited because it still runs the plan with the group, after another has completed it alone. */
   readonly onWaiting: (name: string) => void
   /** True once nobody waits for the end, so that no search for peers keeps the process alive. */
   readonly isUnwanted?: () => boolean
@@ -66,16 +63,19 @@ type Finished = { readonly kind: 'finished' } & Pick<
 >
 
 /** How one peer's stream has ended. */
-type Heard =
+type StreamEnd =
   | FollowEnd
   /** The peer continued without a quorum; the others may know more. */
   | { readonly kind: 'alone' }
   /** The peer was lost, seems cut off, or doesn't know the plan. */
-  | { readonly kind: 'nothing' }
+  | { readonly kind: 'no_news' }
 
-const NOTHING = { kind: 'nothing' } as const
+const NO_NEWS = { kind: 'no_news' } as const
 
-/** Whose decisions count. */
+/**
+ * Whose decisions count. It is `group` until a member decides without a quorum, which makes it `doubting`. It goes back to `group` if the others
+ * exclude that member, or on to `alone` if they have no news. From `alone`, a decision of the group leads through `overruled` to `group`.
+ */
 type Mode =
   | { readonly is: 'group' }
   /** A member has continued alone. Its stream waits, in case no other peer knows more. */
@@ -95,12 +95,9 @@ const SILENT_MAX_MS = 60_000
 const TELL_SILENCE_AFTER_MS = 8000
 const OPEN_TIMEOUT_MS = 3000
 /** If an abort isn't decided after this time, all agents are told. */
-const TELL_ALL_AFTER_MS = 500
+const ABORT_ALL_AFTER_MS = 500
 
-/**
- * Submits a plan, or joins one that runs, passes its documents to `onDocument`, and returns how it ended. If the followed peer dies or
- * stops answering, it continues with another one. With `detach`, it returns once the plan is accepted.
- */
+/** Passes the plan's documents to `onDocument`, and returns how the plan has ended. */
 export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
   return await new PlanFollower(options).run()
 }
@@ -111,8 +108,8 @@ export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
  */
 class PlanFollower {
   readonly #options: FollowOptions
-  /** Last sequence whose decision is known. */
-  #after = -1
+  /** Last sequence whose decision is known; -1 before the start. */
+  #lastSequence = -1
   /** Members after that decision. */
   #members: readonly Member[] = []
   /** The end of the plan for peers that were cut off, or have stopped alone. Others may have continued. */
@@ -137,7 +134,9 @@ class PlanFollower {
 
   async run(): Promise<FollowEnd> {
     using over = new Scope()
-    this.#options.abortPlan.addEventListener('abort', () => void this.#tellAll(over.signal), { signal: over.signal })
+    this.#options.abortPlan.addEventListener('abort', () => void this.#abortOnAllAgents(over.signal), {
+      signal: over.signal,
+    })
     try {
       return await this.#askInTurn()
     } finally {
@@ -178,7 +177,7 @@ class PlanFollower {
     if (!isDoubtOver) return this.#peers.dueAgain(candidates, performance.now()) ?? null
 
     const peer = mode.source.peer.peerId
-    this.#mode = { is: 'alone', peer, after: this.#after, members: this.#members }
+    this.#mode = { is: 'alone', peer, after: this.#lastSequence, members: this.#members }
     this.#peers.of(peer).isDone = false
     return mode.source
   }
@@ -190,36 +189,36 @@ class PlanFollower {
     known.hasEnd = false
     if (source === null) known.seemsCutOff = true
 
-    const heard = source === null ? NOTHING : await this.#listenUnlessOverruled(source)
-    if (heard.kind === 'nothing') {
+    const streamEnd = source === null ? NO_NEWS : await this.#listenUnlessOverruled(source)
+    if (streamEnd.kind === 'no_news') {
       known.retryAt = performance.now() + RETRY_AFTER_MS
       return this.#decidedEnd
     }
 
     // An excluded peer doesn't know how the plan ended for the others.
-    if (heard.kind === 'alone' || (heard.kind === 'finished' && heard.status === 'excluded')) {
+    if (streamEnd.kind === 'alone' || (streamEnd.kind === 'finished' && streamEnd.status === 'excluded')) {
       known.isDone = true
       return null
     }
     // A majority may still decide, or go on without this peer.
-    if (heard.kind === 'finished' && (heard.status === 'quorum_lost' || hasStoppedAlone(heard))) {
+    if (streamEnd.kind === 'finished' && (streamEnd.status === 'quorum_lost' || hasStoppedAlone(streamEnd))) {
       known.isDone = true
-      this.#minorityEnd = heard
+      this.#minorityEnd = streamEnd
       return null
     }
-    return heard
+    return streamEnd
   }
 
   /** If the followed peer doesn't bring the abort about soon, sends it to every agent that may be alive, and records their answers. */
-  async #tellAll(over: AbortSignal): Promise<void> {
-    await sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over }).catch(() => {})
+  async #abortOnAllAgents(over: AbortSignal): Promise<void> {
+    await sleep(ABORT_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over }).catch(() => {})
     if (over.aborted) return
 
     const { mesh, plan, abortPlan } = this.#options
     const request = { type: 'abort', ending: abortPlan.reason as StopRequest, submission: plan.submission } as const
     const stopper = new AgentStopper(mesh, over)
 
-    const tell = async (peer: PeerInfo): Promise<void> => {
+    const abortOn = async (peer: PeerInfo): Promise<void> => {
       const onDocument = (document: NodeDocument): void => {
         if (document.type === 'editions') this.#passOn(document, peer)
       }
@@ -238,7 +237,7 @@ class PlanFollower {
       this.#minorityEnd = { kind: 'finished', status: answer.status, ending: answer.ending, unilateral: true }
       this.#passOn(answer, peer)
     }
-    await Promise.all(this.#mayBeAlive().map(tell))
+    await Promise.all(this.#mayBeAlive().map(abortOn))
   }
 
   /** Tells whether all reachable agents have stopped without a decision. */
@@ -277,8 +276,8 @@ class PlanFollower {
     const { abortPlan, patienceMs } = this.#options
     if (!this.#isAccepted) return SILENT_MAX_MS
     // Several silent agents may still decide an abort. A single one only gets the time that the user was told.
-    const isLastWord = abortPlan.aborted && this.#members.length === 1
-    return patienceMs ?? (isLastWord ? this.#stopPatienceMs() : SILENT_MAX_MS)
+    const isAbortOfOne = abortPlan.aborted && this.#members.length === 1
+    return patienceMs ?? (isAbortOfOne ? this.#stopPatienceMs() : SILENT_MAX_MS)
   }
 
   #stopPatienceMs(): number {
@@ -345,11 +344,8 @@ class PlanFollower {
     return this.#peers.withNews(this.#mayBeAlive().filter(({ peerId }) => mode.is !== 'alone' || mode.peer === peerId))
   }
 
-  /**
-   * Does what `#listen` does. While a member that continued alone is followed, it also looks for a peer that knows more. If there is one,
-   * it goes back to the last common decision.
-   */
-  async #listenUnlessOverruled(source: Source): Promise<Heard> {
+  /** Like `#listen`. While a lone member is followed, it also looks for a peer that knows a later decision of the group. */
+  async #listenUnlessOverruled(source: Source): Promise<StreamEnd> {
     const mode = this.#mode
     if (mode.is !== 'alone') return await this.#listen(source)
 
@@ -361,7 +357,8 @@ class PlanFollower {
     const other = seekOverruling({ ...search, open, onWaiting }, over.signal)
     const listened = this.#listen(source)
 
-    const first = (await Promise.race([listened, other])) ?? NOTHING
+    // `first` and `winner` are the end of the lone member's stream, or the stream of a peer that overrules it.
+    const first = (await Promise.race([listened, other])) ?? NO_NEWS
     const isOwnEnd = !(first instanceof Source) && first.kind === 'finished' && first.unilateral
     // The others may still be running the plan as a group, whose results count more than those of one peer.
     if (isOwnEnd) aloneEnded.abort()
@@ -375,15 +372,15 @@ class PlanFollower {
     await listened
     this.#peers.of(mode.peer).isDone = true
     this.#mode = { is: 'overruled', source: winner }
-    this.#after = mode.after
+    this.#lastSequence = mode.after
     this.#members = mode.members
     this.#decidedEnd = null
     this.#options.onOverruled(mode.after)
-    return NOTHING
+    return NO_NEWS
   }
 
   /** Drops the member that continued alone if the others have excluded it: its decisions don't fit theirs. */
-  #dropExcluded(): void {
+  #endDoubtIfExcluded(): void {
     if (this.#mode.is !== 'doubting' || this.#isMember(this.#mode.source.peer)) return
     this.#mode.source.close()
     this.#mode = GROUP
@@ -401,7 +398,7 @@ class PlanFollower {
   }
 
   /** Opens a stream to a peer, and submits or follows the plan on it. Returns null if the peer can't be reached. */
-  async #open(peer: PeerInfo, after = this.#after): Promise<Source | null> {
+  async #open(peer: PeerInfo, after = this.#lastSequence): Promise<Source | null> {
     try {
       const signal = AbortSignal.timeout(this.#answerWithinMs(OPEN_TIMEOUT_MS))
       const channel = await this.#options.mesh.openClient(peer.peerId, signal)
@@ -413,26 +410,26 @@ class PlanFollower {
   }
 
   /** Reads a peer's documents until one of them ends the following. */
-  async #listen(source: Source): Promise<Heard> {
+  async #listen(source: Source): Promise<StreamEnd> {
     const { peer } = source
     for (let document = await source.next(); document !== undefined; document = await source.next()) {
       // A peer that doesn't know the plan, after a restart for example, can't tell how it ends.
       this.#peers.of(peer.peerId).isStranger = document.type === 'no_plan'
       if (document.type === 'no_plan') break
 
-      const heard = this.#take(document, peer)
+      const streamEnd = this.#take(document, peer)
       this.#heardAt = performance.now()
-      if (heard === null && this.#isOnWrongSide(document, peer)) break
-      if (heard === null) continue
+      if (streamEnd === null && this.#isOnWrongSide(document, peer)) break
+      if (streamEnd === null) continue
 
-      if (heard.kind === 'alone' && this.#mode.is === 'group' && this.#isMember(peer)) {
+      if (streamEnd.kind === 'alone' && this.#mode.is === 'group' && this.#isMember(peer)) {
         source.putBack(document)
         this.#mode = { is: 'doubting', source, since: performance.now() }
       } else source.close()
-      return heard
+      return streamEnd
     }
     source.close()
-    return NOTHING
+    return NO_NEWS
   }
 
   /** Tells whether this peer may be on the smaller side of a split: it has no leader, and another peer may have one. */
@@ -449,7 +446,7 @@ class PlanFollower {
   }
 
   /** Handles one document. Returns null to go on reading. */
-  #take(document: NodeDocument, peer: PeerInfo): Heard | null {
+  #take(document: NodeDocument, peer: PeerInfo): StreamEnd | null {
     switch (document.type) {
       case 'error':
         return { kind: 'error', code: document.code, message: document.message, exit: document.exit }
@@ -459,16 +456,16 @@ class PlanFollower {
         this.#isAccepted = true
         return this.#options.detach ? { kind: 'accepted' } : null
       case 'decision':
-        if (document.decision.sequence <= this.#after) return null
+        if (document.decision.sequence <= this.#lastSequence) return null
         if (document.unilateral && this.#mode.is !== 'alone') return { kind: 'alone' }
-        this.#after = document.decision.sequence
+        this.#lastSequence = document.decision.sequence
         this.#members = document.decision.members
-        this.#dropExcluded()
+        this.#endDoubtIfExcluded()
         this.#noteDecidedEnd(document)
         this.#passOn(document, peer)
         return null
       case 'members':
-        if (document.sequence !== this.#after + 1) return null
+        if (document.sequence !== this.#lastSequence + 1) return null
         // A peer that was excluded may be back.
         for (const { peer } of document.members)
           if (!this.#isMember({ peerId: peer })) this.#peers.of(peer).isDone = false

@@ -1,3 +1,5 @@
+/** `PlanView` is what the terminal and the live page show of a running plan. Each `with...` function returns it after one kind of news. */
+
 import {
   type Decision,
   describeEnding,
@@ -97,7 +99,7 @@ export interface PlanView {
   readonly sequence: number
   /** When this stage began, own clock, ms. */
   readonly openedAt: number
-  /** Only if the load begins later than its stage, as after a listing: when it began, or null while it hasn't. */
+  /** When the load began, own clock, ms. Undefined if it began with its stage. Null while agents still prepare it, as with a listing. */
   readonly loadAt?: number | null | undefined
   readonly agents: readonly AgentView[]
   readonly leader: string
@@ -127,10 +129,7 @@ export function newPlanView(runId: string, stages: readonly StageView[], now: nu
   }
 }
 
-/**
- * Returns the progress view after a barrier's decision. A start or a release begins the next stage, with its members as working. An abort
- * begins none, and marks the agents that caused it.
- */
+/** A start or a release begins the next stage, with its members as working. An abort begins none, and marks the agents that caused it. */
 export function withDecision(view: PlanView, decision: Decision, unilateral: boolean, now: number): PlanView {
   if (decision.kind === 'abort') return withBlame({ ...view, leader: decision.leader }, decision)
 
@@ -223,6 +222,7 @@ function withBlame(view: PlanView, { excluded }: Extract<Decision, { kind: 'abor
   }
 }
 
+/** Returns only the fields that say how an agent was lost. */
 function lossIn({ hasEnded, silentMs, isRefusing, path }: Loss): Loss {
   return {
     ...(hasEnded && { hasEnded }),
@@ -232,10 +232,7 @@ function lossIn({ hasEnded, silentMs, isRefusing, path }: Loss): Loss {
   }
 }
 
-/**
- * Returns the view with the agents' states from the leader's digest: working, ready, failed or dead. Ignores digests of other stages: they
- * are old, or too early.
- */
+/** Returns the view with the agents' states from the leader's digest. Ignores digests of other stages: they are old, or too early. */
 export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
   if (digest.sequence !== view.sequence) return view
   const states = new Map<string, AgentState>()
@@ -245,28 +242,30 @@ export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
   for (const peer of digest.dead) states.set(peer, 'dead')
   const silent = new Map(digest.silent?.map(({ peer, forMs, lostInMs }) => [peer, { silentMs: forMs, lostInMs }]))
   const ended = new Set(digest.ended)
-  return {
-    ...view,
-    agents: view.agents.map(({ awaitedMs: _, silentMs: __, lostInMs: ___, heardAt, ...agent }) => {
-      const told = states.get(agent.peer) ?? agent.state
-      // A new leader gives a silent agent another chance. The agent is only back once it reports again.
-      const isStillSilent = agent.state === 'dead' && told === 'working' && heardAt === undefined
-      const state = agent.state === 'excluded' || isStillSilent ? agent.state : told
-      const awaitedMs = digest.awaited?.find(({ peer }) => peer === agent.peer)?.forMs
-      const heard = heardAt === undefined || state === 'dead' ? {} : { heardAt }
-      const loss = ended.has(agent.peer) ? ({ hasEnded: true } as const) : silent.get(agent.peer)
-      return { ...agent, state, ...heard, ...loss, ...(awaitedMs === undefined ? {} : { awaitedMs }) }
-    }),
-  }
+
+  // The digest replaces the times of the last one.
+  const agents = view.agents.map(({ awaitedMs: _, silentMs: __, lostInMs: ___, heardAt, ...agent }) => {
+    const byLeader = states.get(agent.peer) ?? agent.state
+    // A new leader gives a silent agent another chance. The agent is only back once it reports again.
+    const isStillSilent = agent.state === 'dead' && byLeader === 'working' && heardAt === undefined
+    const state = agent.state === 'excluded' || isStillSilent ? agent.state : byLeader
+    const awaitedMs = digest.awaited?.find(({ peer }) => peer === agent.peer)?.forMs
+    const loss = ended.has(agent.peer) ? ({ hasEnded: true } as const) : silent.get(agent.peer)
+    return {
+      ...agent,
+      state,
+      ...(heardAt !== undefined && state !== 'dead' && { heardAt }),
+      ...loss,
+      ...(awaitedMs !== undefined && { awaitedMs }),
+    }
+  })
+  return { ...view, agents }
 }
 
 /** If a load seems this much older than its stage, the start of the stage was heard late, as after `--attach` or a sleep. */
 const HEARD_LATE_MS = 1000
 
-/**
- * Returns the view with an agent's newest progress report, and with the start of the load that follows from it. Ignores reports of other
- * stages.
- */
+/** Returns the view with an agent's newest report, and the start of the load that follows from it. Ignores other stages. */
 export function withProgress(
   view: PlanView,
   peer: string,
@@ -280,8 +279,11 @@ export function withProgress(
   if (!hasBegun) return { ...view, agents, loadAt: null }
 
   const loadAt = heardAt - 1000 * progress.seconds
-  if (loadAt < view.openedAt - HEARD_LATE_MS) return { ...view, agents, openedAt: loadAt, loadAt }
-  return { ...view, agents, ...(view.loadAt === null && { loadAt }) }
+  const wasStartHeardLate = loadAt < view.openedAt - HEARD_LATE_MS
+  if (wasStartHeardLate) return { ...view, agents, openedAt: loadAt, loadAt }
+
+  const wasPreparing = view.loadAt === null
+  return wasPreparing ? { ...view, agents, loadAt } : { ...view, agents }
 }
 
 function withReport(agent: AgentView, progress: StageProgress): AgentView {

@@ -48,13 +48,14 @@ const CLIENTS_MAX = 64
 const REQUEST_TIMEOUT_MS = 10_000
 /** Only members learn that a plan has started. If this peer doesn't within this time, the client has to ask another one. */
 const START_TIMEOUT_MS = 500
+/** A client that follows from this sequence on gets no decisions, but still hears how the plan ends. */
+const WITHOUT_DECISIONS = Number.POSITIVE_INFINITY
+/** The exit codes that a refusal gives the client. */
+const [EXIT_BAD_USAGE, EXIT_BUSY] = [2, 4]
 /** Addresses in a status. */
 const UNREACHED_MAX = 32
 
-/**
- * Makes this node answer the requests of clients, such as submit, follow, status and abort. It serves 64 clients at once, and refuses more
- * with BUSY.
- */
+/** Makes this node answer the requests of clients, such as submit, follow, status and abort. */
 export function serveClients(options: ServeOptions): void {
   let open = 0
   options.mesh.onClient((channel) => {
@@ -88,16 +89,18 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
     options.onRefused(channel.peer, 'another document')
     return await refuse(channel, 'BAD_REQUEST', 'this peer does not understand the request')
   }
-  const tell = (news: CommandNews): void => {
+  const onCommands = (news: CommandNews): void => {
     if ('submission' in request && request.submission != null) options.onCommands(request.submission, news)
   }
   switch (request.type) {
     case 'submit': {
       // The user may cancel the plan before it starts.
-      const obeyed = obey(channel, documents, tell, (ending) => options.mesh.withdraw(request.submission, ending))
+      const laterRequests = serveLaterRequests(channel, documents, onCommands, (ending) =>
+        options.mesh.withdraw(request.submission, ending),
+      )
       // A client that disconnects doesn't stop its plan. Errors of the stream are handled below.
-      obeyed.catch(() => {})
-      if (await submit(channel, request, options)) await obeyed
+      laterRequests.catch(() => {})
+      if (await submit(channel, request, options)) await laterRequests
       return
     }
     case 'follow': {
@@ -105,16 +108,16 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       const record = request.submission === null ? feed.latest : feed.bySubmission(request.submission)
       if (record === null) return await sendLast(channel, { type: 'no_plan' })
       feed.follow(channel, record, request.after)
-      return await obey(channel, documents, tell, (ending) => mesh.abort(ending))
+      return await serveLaterRequests(channel, documents, onCommands, (ending) => mesh.abort(ending))
     }
     case 'abort':
       if (request.submission === undefined && request.uid === undefined)
-        return await abort(channel, request.ending, options)
-      return await abortOwn(channel, request, options)
+        return await abortAnyPlan(channel, request.ending, options)
+      return await abortNamedPlan(channel, request, options)
     case 'written':
-      return await tellClosing(channel, () => options.untilWritten(request.submission), hangUpOf(documents))
+      return await answerWritten(channel, () => options.untilWritten(request.submission), hangUpOf(documents))
     case 'left_by':
-      return await tellLeft(channel, askMembers(options.mesh, request.submission, new Set(request.peers)))
+      return await answerLeftBy(channel, askMembers(options.mesh, request.submission, new Set(request.peers)))
     case 'ended':
       noteEnded(options.mesh, request.peer, request.msAgo)
       return await channel.close()
@@ -133,17 +136,17 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
   }
 }
 
-/** Handles the requests that may follow the first. A client that closes its side reads no more: it gets nothing further. */
-async function obey(
+/** Handles the aborts and the news of commands that a client sends while it follows a plan. Closes the stream when the client does. */
+async function serveLaterRequests(
   channel: ClientChannel,
   documents: AsyncIterator<unknown>,
-  tell: (news: CommandNews) => void,
+  onCommands: (news: CommandNews) => void,
   abortPlan: (ending: StopRequest) => void,
 ): Promise<void> {
   for (let next = await documents.next(); next.done !== true; next = await documents.next()) {
     const request = parseRequest(next.value)
     if (request?.type === 'abort') abortPlan(request.ending)
-    if (request?.type === 'commands') tell(request.news)
+    if (request?.type === 'commands') onCommands(request.news)
   }
   await channel.close()
 }
@@ -191,7 +194,7 @@ async function propose(
 }
 
 /** Aborts whatever plan runs here, or withdraws those that wait for agents. The client then hears how the plan ends. */
-async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }: ServeOptions): Promise<void> {
+async function abortAnyPlan(channel: ClientChannel, ending: StopRequest, { mesh, feed }: ServeOptions): Promise<void> {
   const { plan, sequence, submissions } = mesh.status()
   if (sequence === 0 && submissions.length > 0) {
     for (const submission of submissions) mesh.withdraw(submission, ending)
@@ -201,7 +204,7 @@ async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }
   if (plan === null) return await sendLast(channel, { type: 'no_plan' })
   mesh.abort(ending)
   await send(channel, { type: 'aborting', plan })
-  if (record !== null && record.plan.uid === plan.uid) feed.follow(channel, record, Number.POSITIVE_INFINITY)
+  if (record !== null && record.plan.uid === plan.uid) feed.follow(channel, record, WITHOUT_DECISIONS)
   else await channel.close()
 }
 
@@ -212,7 +215,7 @@ function noteEnded(mesh: Mesh, peer: string, msAgo: number | undefined): void {
 }
 
 /** Aborts only the plan that the request names. Also says how that plan has ended, if it is over here. */
-async function abortOwn(
+async function abortNamedPlan(
   channel: ClientChannel,
   { submission, uid, ending }: Extract<ClientRequest, { type: 'abort' }>,
   { mesh, feed }: ServeOptions,
@@ -221,7 +224,7 @@ async function abortOwn(
   if (record === null) return await sendLast(channel, { type: 'no_plan' })
 
   if (mesh.status().plan?.uid === record.plan.uid) mesh.abort(ending)
-  feed.follow(channel, record, Number.POSITIVE_INFINITY)
+  feed.follow(channel, record, WITHOUT_DECISIONS)
 }
 
 /** Returns this node's answer to a status request: its state in the agreement, its peers, its latest plan and its progress. */
@@ -266,7 +269,7 @@ function startsOf({ start, decisions }: KeptPlan): StageStarts[] {
 }
 
 async function refuse(channel: ClientChannel, code: string, message: string): Promise<void> {
-  await sendLast(channel, { type: 'error', code, message, exit: code === 'BUSY' ? 4 : 2 })
+  await sendLast(channel, { type: 'error', code, message, exit: code === 'BUSY' ? EXIT_BUSY : EXIT_BAD_USAGE })
 }
 
 /** Returns a signal that fires when a client that has nothing more to say closes its stream. */
@@ -277,8 +280,8 @@ function hangUpOf(documents: AsyncIterator<unknown>): AbortSignal {
   return hungUp.signal
 }
 
-/** Sends the agent's news until its plan has ended, or the client gives up. */
-async function tellClosing(
+/** Sends `releasing` while the agent removes its lock files, and then `written`. It ends early if the client hangs up. */
+async function answerWritten(
   channel: ClientChannel,
   next: () => Promise<Closing | null>,
   hungUp: AbortSignal,
@@ -292,7 +295,7 @@ async function tellClosing(
 }
 
 /** Sends the lock files that other members have left, once all have answered. */
-async function tellLeft(channel: ClientChannel, asked: Promise<MembersEnd>): Promise<void> {
+async function answerLeftBy(channel: ClientChannel, asked: Promise<MembersEnd>): Promise<void> {
   while ((await atMost(RELEASING_MS, asked)) === 'late') await send(channel, { type: 'releasing' })
   await sendLast(channel, { type: 'left', left: (await asked).left })
 }

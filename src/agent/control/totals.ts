@@ -32,7 +32,7 @@ const OVERTIME_SECONDS = 3
 const STILL_SECONDS = 10
 
 /** Returns the p99 of an agent's last second, or 0 if that has too few operations. */
-export function tellingP99Ns({ p99Ns, opsPerSecond }: StageProgress): number {
+export function reliableP99Ns({ p99Ns, opsPerSecond }: StageProgress): number {
   return areTooFew('p99', [{ count: Math.round(opsPerSecond) }]) ? 0 : p99Ns
 }
 
@@ -56,10 +56,7 @@ export interface Totals extends Pick<StageProgress, 'ops' | 'bytes' | 'errors' |
   readonly planLeft: PlanLeft | null
 }
 
-/**
- * Adds up the progress of all agents in the running stage, and estimates the time left. The rates only include working agents with a recent
- * report.
- */
+/** Adds up the progress of all agents, and estimates the time left. The rates only include working agents with a recent report. */
 export function totalsOf(view: PlanView, now: number): Totals {
   const { ops, bytes, errors } = countsOf(view.agents)
   const recent = withRecentReport(view, now).map(({ progress }) => progress)
@@ -68,6 +65,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
   const [slowest] = recent.toSorted((a, b) => b.p99Ns - a.p99Ns)
 
   const running = view.stages[view.sequence - 1]
+  // In seconds. `expected` is null for a stage without a duration, and `view.loadAt` is null while the load is being prepared.
   const expected = running?.expectedSeconds ?? null
   const elapsed = loadSeconds(view, now)
   const isOverdue = expected !== null && elapsed > expected + OVERTIME_SECONDS
@@ -83,7 +81,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
     errors,
     opsPerSecond,
     bytesPerSecond,
-    p99NsMax: slowest === undefined ? 0 : tellingP99Ns(slowest),
+    p99NsMax: slowest === undefined ? 0 : reliableP99Ns(slowest),
     failures: describeErrors(view, ops, errors),
     silence: describeSilence(view, now),
     pause: describePause(view, now) || describeStandstill(view),
@@ -113,7 +111,7 @@ function doneOf(view: PlanView, now: number): number | null {
   if (shares.every((share) => share === null)) return byTime
   // An agent that doesn't know how much work it has may have most of it.
   if (present.some(({ progress }, at) => progress !== null && shares[at] === null)) return null
-  return shares.reduce((sum: number, share) => sum + (share ?? 0), 0) / shares.length
+  return sum(shares, (share) => share ?? 0) / shares.length
 }
 
 /** Share of the running stage's duration that has passed; null for stages without one. */
@@ -174,6 +172,7 @@ function describeListings(counts: readonly number[]): string[] {
   return [counts.length === 1 ? `${names} listed` : `${names} listed by ${counts.length} agents`]
 }
 
+/** Names the agents that are still arming while others wait for them to begin the load. */
 function describeArming({ agents, loadAt }: PlanView): string[] {
   const working = agents.filter(({ state }) => state === 'working')
   const arming = working.filter(({ progress }) => progress?.isArmed !== true)
@@ -191,6 +190,7 @@ export function describeAwaited(agents: readonly Pick<AgentView, 'name' | 'await
   const awaited = agents.filter(({ awaitedMs }) => awaitedMs !== undefined)
   if (awaited.length === 0) return ''
   const seconds = Math.ceil(Math.max(1, ...awaited.map(({ awaitedMs = 0 }) => awaitedMs)) / 1000)
+  // "10m 00s" becomes "10m".
   const time = withoutZeros(formatSeconds(seconds)).replace(/ 00[sm]$/, '')
   return `waiting up to ${time} for ${someOf(awaited.map(({ name }) => name))} to come back`
 }
@@ -200,10 +200,7 @@ export function silentIn<Agent extends Pick<AgentView, 'state' | 'silentMs'>>(ag
   return agents.filter(({ state, silentMs }) => silentMs !== undefined && state !== 'dead' && state !== 'excluded')
 }
 
-/**
- * Says which agents don't answer the leader: "no answer from b for 12 s; waiting up to 48 s more", with the times of the longest silence.
- * Empty if all answer.
- */
+/** Says which agents don't answer the leader, by the longest silence: "no answer from b for 12 s; waiting up to 48 s more". Else empty. */
 export function describeSilent(agents: readonly AgentView[]): string {
   const silent = silentIn(agents).sort((a, b) => (b.silentMs ?? 0) - (a.silentMs ?? 0))
   const [longest] = silent
@@ -260,7 +257,7 @@ function describePause({ agents }: PlanView, now: number): string {
     formatSeconds(Math.max(...paused.map((one) => one[key])) / 1000)
   const kinds = printable([...new Set(paused.flatMap((one) => one.kinds))].join(' or '))
   const where = paused.length === working.length ? '' : ` on ${listed(paused.map(({ name }) => name))}`
-  const ops = paused.reduce((sum, one) => sum + one.ops, 0)
+  const ops = sum(paused, (one) => one.ops)
   const waiting = ops === 0 ? 'they fail at once' : `${formatCount(ops)} waiting, the oldest for ${longest('oldestMs')}`
   return `no ${kinds} has succeeded${where} for ${longest('pausedMs')}: ${waiting}`
 }

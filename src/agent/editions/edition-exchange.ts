@@ -1,4 +1,8 @@
-/** Sends this process's editions to its witnesses, and keeps those of the processes whose witness it is. It lasts for one plan. */
+/**
+ * An edition is a process's report of the running stage so far. Each second, the process sends one to its witnesses: a few agents that keep it
+ * in case the process dies. An edition only brings the samples that its receiver lacks. A witness that has missed some answers with `behind`,
+ * and gets them with a later edition.
+ */
 
 import { z } from 'zod'
 import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
@@ -33,21 +37,26 @@ export interface ExchangeOptions {
 }
 
 /**
- * Sends this process's editions (its results so far) to the peers that keep them in case it dies, and keeps the editions of other agents in
- * turn. It lasts for one plan.
+ * Returns the state before a stage's first edition. `pass` is 0, or counts the make-ups for lost agents. `bits`: how far the histograms are
+ * rounded; they only grow, so a finer form isn't tried again. `hasToldAll`: an edition with wrong data has gone to all agents.
  */
+function nothingPublished(sequence: number, pass: number) {
+  return { sequence, pass, serial: 0, sampleCount: 0, bits: 0, hasToldAll: false }
+}
+
+/** Sends this process's editions, and keeps those of the processes whose witness it is. It lasts for one plan. */
 export class EditionExchange {
   readonly editions = new Editions()
   readonly #options: ExchangeOptions
   readonly #roster: readonly string[]
   /** Every process that has been a member. One that was dropped may still tell of wrong data. */
   readonly #names = new Map<PeerId, string>()
+  /** For each receiver, the samples that it has. */
   readonly #cursors = new Map<PeerId, EditionCursor>()
   #members: ReadonlyMap<string, PeerId> = new Map()
   #lost: ReadonlySet<PeerId> = new Set()
-  /** Of the running stage. `bits`: how far its histograms are rounded. They only grow, so a finer form isn't tried again. */
-  #own = { sequence: 0, pass: 0, serial: 0, samples: 0, bits: 0, hasToldAll: false }
-  /** Of the running stage, or of its running pass. */
+  #published = nothingPublished(0, 0)
+  /** Limits the bytes of the samples. Each pass gets a new one. */
   #pacer: SamplePacer | undefined
 
   constructor(options: ExchangeOptions) {
@@ -58,7 +67,7 @@ export class EditionExchange {
 
   /** Higher than that of each edition of the running stage. */
   get nextSerial(): number {
-    return this.#own.serial + 1
+    return this.#published.serial + 1
   }
 
   /**
@@ -66,26 +75,28 @@ export class EditionExchange {
    * brought. `pass`: that of a make-up.
    */
   publish(sequence: number, report: ReportContent, recent: readonly Row[], pass = 0): void {
-    if (sequence !== this.#own.sequence || pass !== this.#own.pass) this.#pacer = undefined
-    if (sequence !== this.#own.sequence)
-      this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }
-    if (pass !== this.#own.pass) this.#own = { ...this.#own, pass, samples: 0 }
-    const own = this.#own
-    own.serial += 1
+    const isNewStage = sequence !== this.#published.sequence
+    if (isNewStage || pass !== this.#published.pass) {
+      this.#published = isNewStage ? nothingPublished(sequence, pass) : { ...this.#published, pass, sampleCount: 0 }
+      this.#pacer = undefined
+    }
+
+    const published = this.#published
+    published.serial += 1
     this.#pacer ??= new SamplePacer(SAMPLES_SHARE * editionBytesMax(this.#roster.length))
     const { result, lines } = this.#pacer.next(report.result, recent)
-    own.samples += lines.length
+    published.sampleCount += lines.length
 
     const key = { ...this.#options.self, sequence, ...(pass > 0 && { pass }) }
-    const samples = { count: own.samples, recent: lines }
+    const samples = { count: published.sampleCount, recent: lines }
     const payload = this.#encode({ ...report, result })
-    this.editions.add({ ...key, serial: own.serial, status: report.result.status, payload, samples })
+    this.editions.add({ ...key, serial: published.serial, status: report.result.status, payload, samples })
     const held = this.editions.get(key)
     if (held === undefined) return
 
     // Wrong data counts even if no decision carries this edition, so every folder needs it once.
-    const isForAll = !own.hasToldAll && hasWrongData(report.result)
-    own.hasToldAll ||= isForAll
+    const isForAll = !published.hasToldAll && hasWrongData(report.result)
+    published.hasToldAll ||= isForAll
     for (const peer of this.#receivers(isForAll)) this.#send(peer, { edition: this.#cursorOf(peer).tell(held) })
   }
 
@@ -97,7 +108,9 @@ export class EditionExchange {
     this.editions.add(report)
     const held = this.editions.get(report)
     const sendTo = (peers: readonly PeerId[]): void => {
-      if (peers.length === 0 || held === undefined || this.editions.get(report) !== held) return
+      // A decision drops the editions that it has settled.
+      const isStillHeld = held !== undefined && this.editions.get(report) === held
+      if (peers.length === 0 || !isStillHeld) return
       const { payload } = report.payload.length > FINAL_BYTES_MAX ? toldReport(content, FINAL_BYTES_MAX) : report
       for (const peer of peers) this.#send(peer, { edition: { ...report, payload } })
     }
@@ -122,8 +135,8 @@ export class EditionExchange {
       if (samples) this.#cursors.get(from)?.rewind(samples, behind.count)
     }
 
-    const isOwn = edition?.peer === from && edition.name === this.#names.get(from)
-    if (!isOwn || edition.sequence > start.spec.stages.length) return
+    const isSendersOwn = edition?.peer === from && edition.name === this.#names.get(from)
+    if (!isSendersOwn || edition.sequence > start.spec.stages.length) return
     this.editions.add(edition)
     const count = this.editions.get(edition)?.samples?.count
     if (count !== undefined && count < (edition.samples?.count ?? 0)) {
@@ -137,10 +150,7 @@ export class EditionExchange {
     this.editions.settle(decision)
   }
 
-  /**
-   * Updates the members, and keeps the reports of replaced processes as editions until the barrier, because result folders don't record
-   * changes.
-   */
+  /** Updates the members. Result folders don't record changes, so reports of replaced processes stay as editions until the barrier. */
   noteChange({ members, reports }: ReleaseDecision): void {
     this.#admit(members)
     for (const report of reports) if (report.peer !== this.#options.self.peer) this.editions.add(report)
@@ -166,15 +176,15 @@ export class EditionExchange {
     return names.flatMap((name) => this.#members.get(name) ?? [])
   }
 
-  /** If even the coarsest form is larger than its share, it is sent all the same: right figures matter more than the traffic. */
+  /** Encodes an edition, and rounds its histograms until it fits its share of the traffic. The coarsest form is sent even if it is too large. */
   #encode(report: ReportContent): string {
     const share = editionBytesMax(this.#roster.length)
     while (true) {
-      const { bits } = this.#own
+      const { bits } = this.#published
       const payload = encodeReport({ ...report, result: roundedEdition(report.result, bits) })
       const coarser = EDITION_BITS.find((more) => more > bits)
       if (payload.length <= share || coarser === undefined) return payload
-      this.#own.bits = coarser
+      this.#published.bits = coarser
     }
   }
 

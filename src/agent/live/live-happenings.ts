@@ -1,6 +1,7 @@
 /**
- * What has happened in the running stage, each with its own times: stalls, errors, commands, and lost or silent agents. An edition has
- * exact times. What came after the last edition of a process is known from its progress reports, to a second. No clock.
+ * What has happened in the running stage, each with its own times: stalls, errors, commands, and lost or silent agents. An edition (a
+ * process's results so far) has exact times. What came after it is known from progress reports, to a second. All times are ms since the start
+ * of the load, and `isOpen` means that a happening still lasts. No clock.
  */
 
 import { type Happening, happeningsOfProcess } from '../../results/mod.ts'
@@ -12,9 +13,9 @@ import type { StageProgress } from '../../work/types.ts'
 import type { AgentView } from '../control/progress.ts'
 import { reportSecondsOf } from '../control/totals.ts'
 
-/** Of what the reports of all agents show, the longest are kept. Each agent has its share, but at least the second number. */
-const HEARD_MAX = 20_000
-const HEARD_OF_AGENT_MIN = 20
+/** The agents share this limit on the happenings from progress reports. A full list drops its shortest one. */
+const KEPT_MAX = 20_000
+const KEPT_OF_AGENT_MIN = 20
 /** A decision records silences from this length on, ms. */
 const SILENCE_MS_MIN = 5000
 
@@ -23,27 +24,25 @@ interface Process {
   /** It is known to have worked between these times of the load. */
   fromMs: number
   untilMs: number
-  /** From its progress reports. */
-  heard: Happening[]
-  /** From its last edition, which knows the time up to `toldMs`. */
-  told: readonly Happening[]
-  toldMs: number
+  fromProgress: Happening[]
+  /** Its last edition covers the time up to `editionUntilMs`, and replaces what the progress reports said about that time. */
+  fromEdition: readonly Happening[]
+  editionUntilMs: number
   /** Its last edition says that `--kill` ends it. */
   isKilled?: boolean
 }
 
-/** Collects the happenings of one stage from progress reports, editions and the leader's digests. */
 export class StageHappenings {
   /** By peer ID. */
   readonly #processes = new Map<string, Process>()
   /** By agent, in order of time. */
   readonly #silences = new Map<string, Happening[]>()
   readonly #reportMs: number
-  readonly #heardMax: number
+  readonly #listMax: number
 
   constructor(agents: number) {
     this.#reportMs = 1000 * reportSecondsOf(agents)
-    this.#heardMax = Math.max(HEARD_OF_AGENT_MIN, HEARD_MAX / Math.max(1, agents))
+    this.#listMax = Math.max(KEPT_OF_AGENT_MIN, KEPT_MAX / Math.max(1, agents))
   }
 
   /** Notes the stall and the errors of a progress report. `work`: since the report before it, if that was heard. */
@@ -57,12 +56,12 @@ export class StageHappenings {
     if (waiting !== undefined) {
       const fromMs = Math.max(0, nowMs - waiting.pausedMs)
       const pause = { kind: 'pause', agents, op: waiting.kinds[0] ?? null, fromMs, ms: nowMs - fromMs } as const
-      this.#extend(process.heard, pause, 0)
+      this.#extend(process.fromProgress, pause, 0)
     }
     if (work !== null && work.errors > 0) {
       const fromMs = 1000 * work.from
       const errors = { kind: 'errors', agents, fromMs, ms: nowMs - fromMs, failed: work.errors } as const
-      this.#extend(process.heard, errors, 2 * this.#reportMs)
+      this.#extend(process.fromProgress, errors, 2 * this.#reportMs)
     }
   }
 
@@ -71,18 +70,18 @@ export class StageHappenings {
     const { process: peer, agent, result, commands = [] } = edition
     const { fromMs, untilMs } = knownSpanOf(result)
     const process = this.#processOf(peer, agent, fromMs)
-    if (untilMs < process.toldMs) return
+    if (untilMs < process.editionUntilMs) return
 
-    process.told = [
+    process.fromEdition = [
       ...happeningsOfProcess(edition),
       ...(result.actions ?? []).map((action) => commandOf(action, [agent])),
       ...commands.map((action) => commandOf(action, [])),
     ]
     process.isKilled = edition.killedBy !== undefined
-    process.toldMs = untilMs
+    process.editionUntilMs = untilMs
     process.fromMs = fromMs
     process.untilMs = Math.max(process.untilMs, untilMs)
-    process.heard = process.heard.filter((one) => endOf(one) > untilMs)
+    process.fromProgress = process.fromProgress.filter((one) => endOf(one) > untilMs)
   }
 
   /** Notes which agents don't answer the leader. `nowMs`: how long the load has run. */
@@ -111,7 +110,7 @@ export class StageHappenings {
         isOpen: at === length - 1 && silentMs !== undefined && endOf(one) > nowMs - silentMs,
       }))
       return [
-        ...processes.flatMap((one) => this.#seenBy(one, state === 'working' && one === processes.at(-1))),
+        ...processes.flatMap((one) => this.#happeningsOf(one, state === 'working' && one === processes.at(-1))),
         ...silences,
         ...lossesOf(name, processes, state === 'dead' ? nowMs : null),
       ]
@@ -119,15 +118,18 @@ export class StageHappenings {
   }
 
   /** Returns a process's happenings: those of its edition, and those heard after it. Both may have a part of one stall, which are joined later. */
-  #seenBy({ heard, told, toldMs, untilMs }: Process, isWorking: boolean): Happening[] {
-    const later = heard.flatMap((one): Happening[] => {
-      const fromMs = one.kind === 'pause' ? one.fromMs : Math.max(one.fromMs, toldMs)
+  #happeningsOf({ fromProgress, fromEdition, editionUntilMs, untilMs }: Process, isWorking: boolean): Happening[] {
+    const later = fromProgress.flatMap((one): Happening[] => {
+      if (endOf(one) <= editionUntilMs) return []
+
+      // The edition has counted the errors up to its end, so only their later share remains. A stall keeps its start.
+      const fromMs = one.kind === 'pause' ? one.fromMs : Math.max(one.fromMs, editionUntilMs)
       const ms = endOf(one) - fromMs
       const failed = one.failed === undefined ? {} : { failed: Math.round((one.failed * ms) / one.ms) }
-      return endOf(one) > toldMs ? [{ ...one, ...failed, fromMs, ms, isOpen: isWorking && endOf(one) >= untilMs }] : []
+      return [{ ...one, ...failed, fromMs, ms, isOpen: isWorking && endOf(one) >= untilMs }]
     })
-    const isCurrent = isWorking && untilMs - toldMs < 2 * this.#reportMs
-    return [...told.map((one) => ({ ...one, isOpen: one.isOpen === true && isCurrent })), ...later]
+    const isEditionRecent = isWorking && untilMs - editionUntilMs < 2 * this.#reportMs
+    return [...fromEdition.map((one) => ({ ...one, isOpen: one.isOpen === true && isEditionRecent })), ...later]
   }
 
   #processOf(peer: string, agent: string, fromMs: number): Process {
@@ -135,9 +137,9 @@ export class StageHappenings {
       agent,
       fromMs,
       untilMs: 0,
-      heard: [],
-      told: [],
-      toldMs: 0,
+      fromProgress: [],
+      fromEdition: [],
+      editionUntilMs: 0,
     }))
   }
 
@@ -151,7 +153,7 @@ export class StageHappenings {
       return
     }
 
-    if (list.length >= this.#heardMax) {
+    if (list.length >= this.#listMax) {
       const shortestMs = Math.min(...list.map(({ ms }) => ms))
       const shortest = list.findIndex(({ ms }) => ms === shortestMs)
       list.splice(shortest, 1)

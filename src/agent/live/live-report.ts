@@ -20,9 +20,9 @@ import { areTooFew } from '../../shared/few-operations.ts'
 import { compareNames } from '../../shared/names.ts'
 import { sum } from '../../shared/numbers.ts'
 import { now as clock } from '../../shared/system/clock.ts'
-import { percentileOf } from '../../work/results/fine-histogram.ts'
+import { type FineHistogram, percentileOf } from '../../work/results/fine-histogram.ts'
 import type { AgentView } from '../control/progress.ts'
-import { doneShare, tellingP99Ns, timeShare, totalsOf } from '../control/totals.ts'
+import { doneShare, reliableP99Ns, timeShare, totalsOf } from '../control/totals.ts'
 import type { Documents } from './hub.ts'
 import { ALL } from './live-samples.ts'
 import type { MissedEditions } from './missed-editions.ts'
@@ -48,16 +48,16 @@ export function liveDocuments(
 ): Documents<'report' | 'now'> {
   // Kept until its data change, because merging all histograms takes time.
   let report: ReportData | null = null
-  let revision = 0
+  let reportedRevision = 0
   return {
     report() {
-      if (watch.shown !== null && revision !== watch.revision)
+      if (watch.shown !== null && reportedRevision !== watch.revision)
         report = reportOf(watch.shown.folder(), { madeBy: version, isLive: true })
-      revision = watch.revision
+      reportedRevision = watch.revision
       return report
     },
     now(): RunNow | null {
-      if (watch.shown !== null && revision !== watch.revision) return null
+      if (watch.shown !== null && reportedRevision !== watch.revision) return null
       const peers = standpoint
         .peers()
         .filter(({ role }) => role === 'agent')
@@ -78,10 +78,7 @@ export function liveDocuments(
   }
 }
 
-/**
- * Returns what the live page shows about the running stage: totals, the state of each agent, and the lines of the charts. Null if no stage
- * runs.
- */
+/** Returns what the live page shows about the running stage: totals, the agents' states, and the charts. Null if no stage runs. */
 export function planNow(
   watched: Pick<WatchedPlan, 'view' | 'changedAt' | 'stage' | 'summary' | 'machines'>,
   report: Pick<ReportData, 'plan' | 'stages' | 'origin' | 'series'>,
@@ -93,24 +90,24 @@ export function planNow(
   const stage = view.stages[sequence - 1]
   if (view.end !== null || stage === undefined) return null
 
-  // A listing or an arming may come before the load. After `--attach`, only an edition says when that began.
+  // `openedAt` and `loadAt` are when the stage and its load began, by the own clock. A listing or an arming may lie between them.
   const loadAt = view.loadAt ?? openedAt
-  const toldFrom = live.startedAt === null ? 0 : (live.startedAt - (loadAt - openedAt) - report.origin) / 1000
-  // All times of the page are seconds since the report's origin. The stage begins at `from`.
-  const from = Math.max(toldFrom, report.stages.at(-1)?.to ?? 0)
+  // All times of the page are seconds since the report's origin. The stage begins at `from`: where an edition says, which matters after
+  // `--attach`, but not before the end of the last stage.
+  const preparingMs = loadAt - openedAt
+  const fromByEdition = live.startedAt === null ? 0 : (live.startedAt - preparingMs - report.origin) / 1000
+  const from = Math.max(fromByEdition, report.stages.at(-1)?.to ?? 0)
   const secondsAt = (at: number) => from + Math.max(0, at - openedAt) / 1000
   const whole = { sequence, from, to: secondsAt(now), text: stage.name }
+
   const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
   const killed = live.happenings.killed().union(goneByKill(watched.summary()))
-  const { slow, byName, blindness } = troublesOf(view, stage, live.samples, now, killed, source)
+  const { slow, byName: troubles, blindness } = troublesOf(view, stage, live.samples, now, killed, source)
   const byTime = timeShare(view, now)
-  const awaited = agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name)
-  const known = live.samples.counts()
+  const awaited = agents.filter((agent) => isAwaited(agent, troubles.get(agent.name))).map(({ name }) => name)
+  // The samples also know the work of processes that were lost before anybody listened.
+  const sampled = live.samples.counts()
   const latencies = live.samples.lastLatencies(awaited)
-  const latencyAt = (percent: number): number | null =>
-    latencies === undefined || areTooFew(`p${percent}`, [{ count: sum(latencies.counts) }])
-      ? null
-      : percentileOf(latencies, percent) / 1000
 
   const { series, machines, events, trends, missing } = live.course({
     planned: stage,
@@ -132,15 +129,20 @@ export function planNow(
     notice: [blindness || silence || pause, ...underWay].filter((part) => part !== '').join(', '),
     totals: {
       ...totals,
-      ops: Math.max(totals.ops, known.ops),
-      errors: Math.max(totals.errors, known.errors),
+      ops: Math.max(totals.ops, sampled.ops),
+      errors: Math.max(totals.errors, sampled.errors),
       mibPerSecond: bytesPerSecond / 2 ** 20,
       p99Us: p99NsMax / 1000,
     },
-    ...(latencies && { latency: { p50Us: latencyAt(50), p99Us: latencyAt(99) } }),
+    ...(latencies && { latency: { p50Us: percentileUs(latencies, 50), p99Us: percentileUs(latencies, 99) } }),
     slow,
-    open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, byTime, byName.get(agent.name))) },
-    lanes: agents.map((agent) => laneOf(agent, whole, secondsAt(changedAt.get(agent.peer) ?? openedAt), killed)),
+    open: {
+      sequence,
+      ...stage,
+      from,
+      agents: agents.map((agent) => openAgent(agent, byTime, troubles.get(agent.name))),
+    },
+    lanes: agents.map((agent) => timelineRowOf(agent, whole, secondsAt(changedAt.get(agent.peer) ?? openedAt), killed)),
     series,
     total: series && totalOf(series),
     ...(machines && { machines }),
@@ -151,6 +153,11 @@ export function planNow(
     events: shownEvents([...earlier, ...events], { leftOut, agents: agents.length, stageNames }),
     trends,
   }
+}
+
+/** Null if the histogram has too few operations for that percentile. */
+function percentileUs(latencies: FineHistogram, percent: number): number | null {
+  return areTooFew(`p${percent}`, [{ count: sum(latencies.counts) }]) ? null : percentileOf(latencies, percent) / 1000
 }
 
 /** Returns the agents that `--kill` has ended at an earlier barrier, and that haven't come back. */
@@ -174,7 +181,7 @@ function isAwaited({ state, progress }: AgentView, trouble: Trouble | undefined)
 }
 
 /** Returns an agent's row in the timeline. `whole`: the stage up to now. `stopped`: when the agent stopped running, if it has. */
-function laneOf(
+function timelineRowOf(
   { name, state }: AgentView,
   whole: Omit<Span, 'kind'>,
   stopped: number,
@@ -206,7 +213,7 @@ function openAgent(agent: AgentView, byTime: number | null, trouble: Trouble | u
   const { name, state, progress } = agent
   if (progress === null) return { name, state, progress: null, ...(trouble && { trouble }) }
   const { ops, errors, opsPerSecond, bytesPerSecond, failure = '' } = progress
-  const rates = { opsPerSecond, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: tellingP99Ns(progress) / 1000 }
+  const rates = { opsPerSecond, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: reliableP99Ns(progress) / 1000 }
   return {
     name,
     state,

@@ -1,6 +1,10 @@
 /**
- * Rates and latencies of the running stage over time. They come from the agents' progress reports. A time in which a process wasn't heard
- * is a gap: it has the average rate, until the samples of an edition fill it. No clock.
+ * Rates and latencies of the running stage over time, as rows of a chart. No clock. There are two sources:
+ * - `add` takes a progress report. It has the process's totals, and usually a row with the latencies since its last report.
+ * - `fill` takes an edition: a process's results so far, with all its samples.
+ *
+ * If reports are missing, the totals still say how much was done. A short time gets one row with those counts. A long time is a gap: it shows
+ * the average rate until an edition fills it.
  */
 
 import { type StageSeries, stageSeries } from '../../report/mod.ts'
@@ -39,7 +43,7 @@ export interface RecentWork {
 }
 
 /** The work of a process so far, as an edition has it. */
-export interface ToldWork {
+export interface EditionWork {
   readonly peer: string
   readonly agent: string
   /** The second of the load up to which it is known, and its totals then, with the warm-up. */
@@ -58,15 +62,14 @@ interface Process {
   gaps: Row[]
 }
 
-/** An agent's last report, and two earlier ones of the same process, for the recent work. */
-interface Heard {
+/** An agent's last report. Its recent work is what it has done since `windowStart`, which moves on to `nextWindowStart` every 4 s. */
+interface Reports {
   readonly peer: string
   readonly last: StageProgress
-  readonly older: StageProgress
-  readonly newer: StageProgress
+  readonly windowStart: StageProgress
+  readonly nextWindowStart: StageProgress
 }
 
-/** Turns the agents' progress reports and editions in one stage into time series of rates and latencies, for the live page. */
 export class StageSamples {
   /** A process wasn't heard for some time, as before `--attach`. So an agent that has stopped may have done more than was heard. */
   hasMissed = false
@@ -74,7 +77,7 @@ export class StageSamples {
   readonly #processes = new Map<string, Process>()
   /** By name: the second up to which any process of the agent is known. */
   readonly #ends = new Map<string, number>()
-  readonly #heard = new Map<string, Heard>()
+  readonly #reports = new Map<string, Reports>()
   readonly #reportSeconds: number
   /** A longer time without reports is a gap. A shorter one just lacks its latencies. */
   readonly #gapSeconds: number
@@ -95,11 +98,11 @@ export class StageSamples {
 
   /** Adds a report of the process `peer`. Returns what it has done since its last one; null if that was long ago, or if nothing is new. */
   add(agent: string, progress: StageProgress, peer = agent): Row | null {
-    const known = this.#heard.get(agent)
-    const same = known?.peer === peer ? known : undefined
-    if (progress.seconds === 0 || (same !== undefined && isOutdated(progress, same.last))) return null
+    const known = this.#reports.get(agent)
+    const ofSameProcess = known?.peer === peer ? known : undefined
+    if (progress.seconds === 0 || (ofSameProcess !== undefined && isOutdated(progress, ofSameProcess.last))) return null
 
-    this.#heard.set(agent, heardAfter(same, progress, peer))
+    this.#reports.set(agent, withReport(ofSameProcess, progress, peer))
     const process = this.#processOf(peer, agent)
     // An edition may have told this time already.
     if (isOutdated(progress, { seconds: process.until, ops: process.counts.ops })) return null
@@ -107,13 +110,14 @@ export class StageSamples {
     const work = this.#advance(process, progress.seconds, progress)
     const { row } = progress
     const added = row === undefined ? NOTHING : this.#addReported(agent, row, work.from)
-    // Reports may have been lost, and a stage without rows only has counts.
-    const missedUntil = row?.from ?? work.second
-    if (row !== undefined && missedUntil <= work.from + JITTER) return work
+    const isRowWhole = row !== undefined && row.from <= work.from + JITTER
+    if (isRowWhole) return work
 
+    // Reports were lost before this row, or the stage has no rows. Only the counts of that time are known.
+    const missedUntil = row?.from ?? work.second
     const missed = { ...work, ...countsBeyond(work, added), second: missedUntil, warm: row?.warm === true }
     this.#addMissed(process, missed)
-    return this.#isLong(missed) ? null : work
+    return this.#isGap(missed) ? null : work
   }
 
   /** Adds the part of a row that is new. An agent repeats its last report while it waits for a command, and an edition may be ahead. */
@@ -130,19 +134,20 @@ export class StageSamples {
   }
 
   /** Fills the gaps of a process with its samples. If it has worked on since its last report, it adds that time too. */
-  fill(told: ToldWork): void {
-    const process = this.#processOf(told.peer, told.agent)
-    if (this.#isLong({ from: process.until, second: told.second }))
-      this.#addMissed(process, this.#advance(process, told.second, told.counts))
+  fill(edition: EditionWork): void {
+    const process = this.#processOf(edition.peer, edition.agent)
+    if (this.#isGap({ from: process.until, second: edition.second }))
+      this.#addMissed(process, this.#advance(process, edition.second, edition.counts))
 
-    const covered = process.gaps.filter(({ second }) => !this.#isLong({ from: told.second, second }))
+    // An edition covers a gap unless it ends long before the gap does.
+    const covered = process.gaps.filter(({ second }) => !this.#isGap({ from: edition.second, second }))
     if (covered.length === 0) return
 
-    const samples = told.samples()
+    const samples = edition.samples()
     const sampledUntil = samples.at(-1)?.second ?? 0
     process.gaps = process.gaps.filter((gap) => !covered.includes(gap))
     for (const gap of covered) {
-      const added = this.#rows.add(this.#lineOf(told.agent), { start: 0, samples }, gap.from, gap.second)
+      const added = this.#rows.add(this.#lineOf(edition.agent), { start: 0, samples }, gap.from, gap.second)
       const rest = { ...gap, ...countsBeyond(gap, added), from: Math.max(gap.from, sampledUntil) }
       if (rest.second - rest.from > JITTER) this.#addRow(process, rest)
     }
@@ -164,7 +169,7 @@ export class StageSamples {
 
   /** Returns the latencies in the last reports of these agents together. */
   lastLatencies(agents: readonly string[]): FineHistogram | undefined {
-    return sumOfHistograms(agents.map((agent) => this.#heard.get(agent)?.last.row?.histogram))
+    return sumOfHistograms(agents.map((agent) => this.#reports.get(agent)?.last.row?.histogram))
   }
 
   /** Returns the second of the load up to which an agent's work is known. */
@@ -174,10 +179,12 @@ export class StageSamples {
 
   /** Returns what an agent has done in the last 4 to 8 s. Null until it has been heard for long enough. */
   recent(agent: string): RecentWork | null {
-    const heard = this.#heard.get(agent)
-    if (heard === undefined || heard.older === heard.newer) return null
+    const reports = this.#reports.get(agent)
+    // The two are the same report until the window has moved once.
+    if (reports === undefined || reports.windowStart === reports.nextWindowStart) return null
 
-    const grown = (read: (one: StageProgress) => number): number => Math.max(0, read(heard.last) - read(heard.older))
+    const grown = (read: (one: StageProgress) => number): number =>
+      Math.max(0, read(reports.last) - read(reports.windowStart))
     const timed = grown(({ latencies = [] }) => sum(latencies, ({ counts }) => sum(counts)))
     const totalNs = grown(({ latencies = [] }) => sum(latencies, (one) => one.totalNs))
     return {
@@ -201,10 +208,7 @@ export class StageSamples {
     return this.#rows.rows(this.#rows.names, this.#gapsOf(ALL), until)
   }
 
-  /**
-   * Returns a line for each agent, or one for all if they are many. Null before the first row. `from`: when the load began, on the
-   * report's clock.
-   */
+  /** Returns a line for each agent, or one for all if they are many; null before the first row. `from`: the load's start in the report. */
   series(sequence: number, from: number, until: number): StageSeries | null {
     if (until === 0) return null
 
@@ -224,7 +228,7 @@ export class StageSamples {
     return this.#hasOwnLines ? agent : ALL
   }
 
-  #isLong({ from, second }: Pick<Row, 'from' | 'second'>): boolean {
+  #isGap({ from, second }: Pick<Row, 'from' | 'second'>): boolean {
     return second - from > this.#gapSeconds
   }
 
@@ -245,8 +249,9 @@ export class StageSamples {
     return work
   }
 
+  /** Adds a time of which only the counts are known: as a row if it is short, or else as a gap. */
   #addMissed(process: Process, missed: Row): void {
-    if (!this.#isLong(missed)) {
+    if (!this.#isGap(missed)) {
       this.#addRow(process, missed)
       return
     }
@@ -269,11 +274,12 @@ export function isOutdated(report: Pick<StageProgress, 'seconds' | 'ops'>, last:
   return report.seconds < last.seconds && report.ops <= last.ops
 }
 
-function heardAfter(known: Heard | undefined, last: StageProgress, peer: string): Heard {
-  if (known === undefined || last.seconds < known.last.seconds) return { peer, last, older: last, newer: last }
+function withReport(known: Reports | undefined, last: StageProgress, peer: string): Reports {
+  if (known === undefined || last.seconds < known.last.seconds)
+    return { peer, last, windowStart: last, nextWindowStart: last }
 
-  const isDue = last.seconds - known.newer.seconds >= RECENT_SECONDS - JITTER
-  return isDue ? { ...known, last, older: known.newer, newer: last } : { ...known, last }
+  const isDue = last.seconds - known.nextWindowStart.seconds >= RECENT_SECONDS - JITTER
+  return isDue ? { ...known, last, windowStart: known.nextWindowStart, nextWindowStart: last } : { ...known, last }
 }
 
 function countsBy(countOf: (key: keyof Counts) => number): Counts {

@@ -23,6 +23,7 @@ const REST_FACTOR = 20
 /** On a busy host, the time taken is mostly that of other processes, ms. */
 const REST_MS_MAX = 4000
 
+/** What the page shows of the stage so far. */
 export interface Course {
   readonly series: StageSeries | null
   readonly machines: MachinesOverTime | undefined
@@ -32,6 +33,7 @@ export interface Course {
   readonly missing: ReadonlyMap<string, number>
 }
 
+/** The state of the stage at the moment for which its course is made. */
 export interface StageNow {
   readonly planned: StageView
   readonly agents: readonly AgentView[]
@@ -56,12 +58,12 @@ export class LiveStage {
   /** When its load began by an agent's word: Unix ms on the leader's clock. Null before the first edition was read. */
   startedAt: number | null = null
   /** The editions that were read. */
-  readonly #read = new WeakSet<HeldEdition>()
+  readonly #readEditions = new WeakSet<HeldEdition>()
   readonly #onMissedRow: (row: MachineRow) => void
-  /** What the last edition says about its kind. */
-  #facts: KindValues = {}
+  /** The last edition's result. The kinds of stages tell by its fields whether they set their own pace. */
+  #kindFields: KindValues = {}
   /** The last course, and until when it is used again. */
-  #kept: { readonly course: Course; readonly restUntil: number } | null = null
+  #cached: { readonly course: Course; readonly restUntil: number } | null = null
 
   /** `onMissedRow` gets what the agents' hosts did, when their editions fill a gap. */
   constructor(sequence: number, members: readonly string[], onMissedRow: (row: MachineRow) => void = () => {}) {
@@ -80,8 +82,8 @@ export class LiveStage {
   readFrom(editions: Editions): void {
     const endAt = performance.now() + READING_MS
     for (const held of editions.all()) {
-      if (held.report.sequence !== this.sequence || this.#read.has(held)) continue
-      this.#read.add(held)
+      if (held.report.sequence !== this.sequence || this.#readEditions.has(held)) continue
+      this.#readEditions.add(held)
       this.#readEdition(held)
       if (performance.now() > endAt) return
     }
@@ -97,36 +99,36 @@ export class LiveStage {
   /** Returns the lines, events and trends so far. If making them takes long, it returns the last ones for a while. */
   course(now: StageNow): Course {
     const began = performance.now()
-    if (this.#kept !== null && began < this.#kept.restUntil) return this.#kept.course
+    if (this.#cached !== null && began < this.#cached.restUntil) return this.#cached.course
 
     const course = this.#courseAt(now)
-    this.#kept = { course, restUntil: began + Math.min(REST_MS_MAX, REST_FACTOR * (performance.now() - began)) }
+    this.#cached = { course, restUntil: began + Math.min(REST_MS_MAX, REST_FACTOR * (performance.now() - began)) }
     return course
   }
 
   #courseAt({ planned, agents, awaited, from, startAt, seconds, machinesIn }: StageNow): Course {
     const { sequence, samples } = this
     const until = samples.until(awaited)
-    const known = this.happenings.all(agents, 1000 * seconds)
+    const happenings = this.happenings.all(agents, 1000 * seconds)
 
-    // The rate falls when agents end their work. A shorter last row varies more than the others.
-    const ends = agents.flatMap(({ name, state }) =>
-      state === 'working' || state === 'dead' ? [] : samples.endOf(name) || [],
-    )
+    // Events and trends only use whole rows from the time in which all agents worked: the rate falls when the first one ends, and a shorter
+    // last row varies more than the others.
+    const finished = agents.filter(({ state }) => state !== 'working' && state !== 'dead')
+    const ends = finished.map(({ name }) => samples.endOf(name)).filter((second) => second !== 0)
     const evenUntil = Math.min(until, planned.expectedSeconds ?? until, ...ends)
     const rows = samples.total(samples.step * Math.floor(evenUntil / samples.step))
 
-    // In a load with a count, lanes end one after another.
+    // Only a load with a duration should have an even rate. In a load with a count, lanes end one after another.
     const isTimed = planned.isChore !== true && planned.expectedSeconds !== null
-    const hasEvenLoad = isTimed && !FINDINGS.some((kind) => kind.setsOwnPace?.(this.#facts, planned.type))
+    const hasEvenLoad = isTimed && !FINDINGS.some((kind) => kind.setsOwnPace?.(this.#kindFields, planned.type))
     const missing = this.#missing(agents, seconds)
     const measured = rows.filter(({ warm }) => !warm)
-    const trends = hasEvenLoad && missing.size === 0 ? trendsBetweenLosses(measured, known, startAt) : []
+    const trends = hasEvenLoad && missing.size === 0 ? trendsBetweenLosses(measured, happenings, startAt) : []
     const series = samples.series(sequence, from, until)
     return {
       series,
       machines: machinesIn(series),
-      events: eventsSoFar({ sequence, startAt, rows, known, hasEvenLoad }),
+      events: eventsSoFar({ sequence, startAt, rows, known: happenings, hasEvenLoad }),
       trends: trends.map(trendInWords).map(({ subject, change }) => `${planned.name}: ${subject} ${change}`),
       missing,
     }
@@ -135,13 +137,10 @@ export class LiveStage {
   /** Returns the agents whose past is missing: those with gaps, and those that may have worked and stopped before anybody listened. */
   #missing(agents: readonly AgentView[], seconds: number): Map<string, number> {
     const { samples, members } = this
-    const unknown = agents.filter(
-      ({ name, state }) => state !== 'working' && members.has(name) && samples.endOf(name) === 0,
-    )
-    return new Map([
-      ...(samples.hasMissed ? unknown : []).map(({ name }) => [name, seconds] as const),
-      ...samples.gaps(),
-    ])
+    const hasStoppedUnheard = ({ name, state }: AgentView): boolean =>
+      state !== 'working' && members.has(name) && samples.endOf(name) === 0
+    const unheard = samples.hasMissed ? agents.filter(hasStoppedUnheard) : []
+    return new Map([...unheard.map(({ name }) => [name, seconds] as const), ...samples.gaps()])
   }
 
   /** Gives an edition to the happenings and the samples, whose gaps it may fill. */
@@ -152,8 +151,7 @@ export class LiveStage {
 
     const { peer, name: agent, payload } = report
     const { result, offsetMs, isOffsetUnknown } = content
-    // The kinds only look at which of their fields are there.
-    this.#facts = result as unknown as KindValues
+    this.#kindFields = result as unknown as KindValues
     if (isOffsetUnknown !== true) this.startedAt ??= result.startedAt + offsetMs
     this.happenings.read({ ...content, agent, process: peer, payload, late: false, partial: true, delivered: false })
 
@@ -181,8 +179,8 @@ export class LiveStage {
 }
 
 /** Returns the first change of the rate and of the latency. Fewer agents do another load, so the times between losses are judged apart. */
-function trendsBetweenLosses(rows: readonly Row[], known: readonly Happening[], startAt: number): Cause[] {
-  const losses = known.filter(({ kind }) => kind === 'loss')
+function trendsBetweenLosses(rows: readonly Row[], happenings: readonly Happening[], startAt: number): Cause[] {
+  const losses = happenings.filter(({ kind }) => kind === 'loss')
   const edges = losses.flatMap(({ fromMs, ms, isOpen }) => (isOpen ? [fromMs] : [fromMs, fromMs + ms]))
   const bounds = [0, ...edges.map((ms) => ms / 1000).sort((a, b) => a - b)]
 
@@ -190,5 +188,6 @@ function trendsBetweenLosses(rows: readonly Row[], known: readonly Happening[], 
     const until = bounds[at + 1] ?? Number.POSITIVE_INFINITY
     return trendsSoFar({ startAt, rows: rows.filter((row) => row.from >= from && row.second <= until) })
   })
+  // Keep the first of each code.
   return causes.filter((cause) => cause === causes.find(({ code }) => code === cause.code))
 }

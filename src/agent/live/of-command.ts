@@ -1,3 +1,8 @@
+/**
+ * The web pages of a command such as `paceline run --http`. A command is no agent, so all that they show comes from the documents of the agent
+ * that it follows. After `--attach` or a silence, its counters are too low until all agents have reported again, and scrapes wait for that.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, PlanStatus } from '../../barrier/mod.ts'
 import type { Outline } from '../../criteria/mod.ts'
@@ -46,31 +51,30 @@ const SCRAPE_GAP_MAX_MS = 65_000
 /** A scrape may come this much after its time. */
 const SCRAPE_LATE_MS = 1000
 
-/** Serves the live pages, metrics and status from a command, with the documents of the agent that it follows. */
 export class CommandPages implements Standpoint {
   readonly peerId: string
   readonly #options: CommandPagesOptions
   readonly #pages: Pages
-  /** When the first news of the running stage came. The decisions of the past come before them. */
-  #currentAt: number | null = null
+  /** When the first live news came, after the start or a silence. Null while only the decisions of the past have come. */
+  #newsSince: number | null = null
   /** When the last document came. It is by the wall clock, because the other one stands still while a laptop sleeps. */
-  #heardAt: number | null = null
+  #lastDocumentAt: number | null = null
   /** The decisions and the outline are kept, so that `overruled` can show the plan again. */
   #decisions: DecisionDocument[] = []
   #outline: Outline | null = null
-  /** Each agent that is followed tells all that it has observed, also the elections that are known. */
+  /** The observations so far, by `keyOf`. Each newly followed agent repeats those that are known already. */
   readonly #observed = new Map<string, NodeDocument>()
   /** The agent that has sent the last document. */
   #followed: PeerInfo | null = null
   #term = 0
   /** The newest question for /status, and the last answer that any has got. */
-  #status: { readonly askedAt: number; readonly answer: Promise<PeerStatus | null> } | null = null
+  #statusRequest: { readonly askedAt: number; readonly answer: Promise<PeerStatus | null> } | null = null
   #lastStatus: PeerStatus | null = null
   #isOver = false
   /** False while the counters may be too low: see `#hasCaughtUp`. */
   #isCaughtUp: boolean
   /** When the last two scrapes were answered. */
-  #scrapedAt: readonly number[] = []
+  #lastTwoScrapes: readonly number[] = []
 
   constructor(server: HttpServer, options: CommandPagesOptions) {
     this.#options = options
@@ -83,28 +87,37 @@ export class CommandPages implements Standpoint {
   /** Updates the pages with a document of the followed agent. */
   take(document: NodeDocument, from: PeerInfo): void {
     this.#followed = from
+    // This document ends a silence, so the counters must catch up again.
     if (this.isCutOff()) {
-      this.#currentAt = null
+      this.#newsSince = null
       this.#isCaughtUp = false
     }
-    this.#heardAt = Date.now()
-    if (['progress', 'digest', 'alive'].includes(document.type)) this.#currentAt ??= now()
+    this.#lastDocumentAt = Date.now()
+    if (['progress', 'digest', 'alive'].includes(document.type)) this.#newsSince ??= now()
 
     const { plan } = this.#pages.watch
-    // After any other end, the plan may go on without the agent for which it has finished.
-    if (document.type === 'finished') return isDecided(document) ? this.finished(document) : undefined
-
-    if (document.type === 'decision') this.#takeDecision(document)
-    else if (document.type === 'observed') this.#observe(document)
-    else if (document.type !== 'progress') this.#pages.take(document)
-    else if (plan !== null) this.#pages.progress(document.peer, undefined, { ...document, uid: plan.uid })
+    switch (document.type) {
+      case 'finished':
+        // After an end that no quorum has decided, the plan may go on without the followed agent.
+        if (isDecided(document)) this.finished(document)
+        return
+      case 'decision':
+        return this.#takeDecision(document)
+      case 'observed':
+        return this.#observe(document)
+      case 'progress':
+        if (plan !== null) this.#pages.progress(document.peer, undefined, { ...document, uid: plan.uid })
+        return
+      default:
+        this.#pages.take(document)
+    }
   }
 
   #takeDecision(document: DecisionDocument): void {
     const { decision } = document
     this.#decisions.push(document)
     this.#term = Math.max(this.#term, decision.ballot.term)
-    // The longest wait is the same whichever agent is followed.
+    // Count the barrier's longest wait, and not that of the followed agent, which may change.
     this.#pages.take({ ...document, waitedMs: decision.kind === 'release' ? decision.waitedMs : 0 })
     if (decision.kind !== 'start') return
 
@@ -154,7 +167,7 @@ export class CommandPages implements Standpoint {
     const answer = this.#askStatus().then(
       (fresh) => fresh ?? (this.#lastStatus && statusAfterEnd(this.#lastStatus, status)),
     )
-    this.#status = { askedAt: performance.now(), answer }
+    this.#statusRequest = { askedAt: performance.now(), answer }
   }
 
   /** Shows why the command ends, if its plan never started. */
@@ -192,11 +205,11 @@ export class CommandPages implements Standpoint {
 
   /** Waits for the next scrape if the last two let one expect it, but not much longer than it is due. */
   async #nextScrape(): Promise<void> {
-    const [before, last] = this.#scrapedAt
+    const [before, last] = this.#lastTwoScrapes
     if (before === undefined || last === undefined || last - before > SCRAPE_GAP_MAX_MS) return
 
     const dueAt = last + (last - before) + SCRAPE_LATE_MS
-    while (this.#scrapedAt[1] === last && performance.now() < dueAt) await sleep(POLL_MS)
+    while (this.#lastTwoScrapes[1] === last && performance.now() < dueAt) await sleep(POLL_MS)
   }
 
   /** Answers a scrape once the counters are current, and saves them for a command that attaches later. */
@@ -210,7 +223,7 @@ export class CommandPages implements Standpoint {
     // Before the answer, so that no counter goes back if this process is killed.
     const saved = this.#isOver ? null : this.#pages.metrics.saved()
     if (saved !== null) await this.#options.store?.save(saved)
-    this.#scrapedAt = [...this.#scrapedAt.slice(-1), performance.now()]
+    this.#lastTwoScrapes = [...this.#lastTwoScrapes.slice(-1), performance.now()]
     return answer
   }
 
@@ -220,7 +233,7 @@ export class CommandPages implements Standpoint {
    */
   #hasCaughtUp(): boolean {
     const agents = this.#pages.watch.plan?.view.agents ?? []
-    const since = this.#currentAt ?? Number.POSITIVE_INFINITY
+    const since = this.#newsSince ?? Number.POSITIVE_INFINITY
     const isHeard = ({ heardAt }: AgentView): boolean => heardAt !== undefined && heardAt >= since
     const areHeard = agents.some(isHeard) && agents.every((agent) => agent.state !== 'working' || isHeard(agent))
     const hasWaited = now() - since > silentAfterMs(agents)
@@ -265,11 +278,11 @@ export class CommandPages implements Standpoint {
   }
 
   isCutOff(): boolean {
-    return !this.#isOver && this.#heardAt !== null && Date.now() - this.#heardAt > SILENCE_MAX_MS
+    return !this.#isOver && this.#lastDocumentAt !== null && Date.now() - this.#lastDocumentAt > SILENCE_MAX_MS
   }
 
   newsSince(): number {
-    return (this.isCutOff() ? null : this.#currentAt) ?? Number.POSITIVE_INFINITY
+    return (this.isCutOff() ? null : this.#newsSince) ?? Number.POSITIVE_INFINITY
   }
 
   state(): ReturnType<Standpoint['state']> {
@@ -278,9 +291,9 @@ export class CommandPages implements Standpoint {
 
   async status(): Promise<PeerStatus | null> {
     const askedAt = performance.now()
-    if (!this.#isOver && (this.#status === null || askedAt - this.#status.askedAt > STATUS_EVERY_MS))
-      this.#status = { askedAt, answer: this.#askStatus() }
-    return (await this.#status?.answer) ?? null
+    if (!this.#isOver && (this.#statusRequest === null || askedAt - this.#statusRequest.askedAt > STATUS_EVERY_MS))
+      this.#statusRequest = { askedAt, answer: this.#askStatus() }
+    return (await this.#statusRequest?.answer) ?? null
   }
 
   async #askStatus(): Promise<PeerStatus | null> {

@@ -74,8 +74,8 @@ export class Metrics {
   readonly #barriers = { released: 0, unilateral: 0, aborted: 0 }
   readonly #plans = { completed: 0, aborted: 0, quorum_lost: 0, excluded: 0 }
   /** By their terms, because several agents may tell of one. */
-  readonly #elected = new Set<number>()
-  readonly #lost = new Set<number>()
+  readonly #electedTerms = new Set<number>()
+  readonly #lostTerms = new Set<number>()
   readonly #rejected = new Map<string, number>()
   /** Samples of the current scrape: by family, then by name and labels. The library only formats them. */
   readonly #samples = new Map<string, Map<string, object>>()
@@ -83,13 +83,15 @@ export class Metrics {
   #uid = ''
   #uidBefore = ''
   /** Of that plan: the last sequence whose barrier is counted, and whether its end is. */
-  #sequence = -1
-  #hasEnded = false
+  #countedSequence = -1
+  #isEndCounted = false
+  /** True from the first scrape on. Without a scraper, results aren't decoded for the counters. */
   #isScraped = false
 
   constructor(options: LiveOptions) {
     this.#options = options
     this.#registry.setContentType(prom.Registry.OPENMETRICS_CONTENT_TYPE)
+    // The library keeps the histogram of waits itself. For each other family, it gets an object that only returns our samples.
     const { waits, ...others } = families
     for (const [key, family] of Object.entries(others)) {
       const get = async () => ({ ...family, values: [...(this.#samples.get(key)?.values() ?? [])] })
@@ -102,25 +104,25 @@ export class Metrics {
   take(document: NodeDocument): void {
     if (document.type === 'observed') {
       const { event, term } = document.observation
-      if (event === 'leader.elected' && term !== null) this.#elected.add(term)
-      if (event === 'leader.lost' && term !== null) this.#lost.add(term)
+      if (event === 'leader.elected' && term !== null) this.#electedTerms.add(term)
+      if (event === 'leader.lost' && term !== null) this.#lostTerms.add(term)
     }
     if (document.type === 'decision') {
       const { decision, unilateral, waitedMs } = document
-      if (decision.kind === 'start') this.#follow(decision.plan.uid)
+      if (decision.kind === 'start') this.#beginPlan(decision.plan.uid)
       this.#countBarrier({ ...decision, term: decision.ballot.term, waitedMs }, unilateral)
     }
     if (document.type === 'finished') {
       this.#plans[document.status] += 1
-      this.#hasEnded = true
+      this.#isEndCounted = true
       // The next plan may start before the next scrape.
       if (this.#isScraped) setImmediate(() => this.#countResults())
     }
   }
 
   #countBarrier(line: Pick<DecisionLine, 'kind' | 'sequence' | 'term' | 'waitedMs'>, unilateral: boolean): void {
-    this.#sequence = line.sequence
-    this.#elected.add(line.term)
+    this.#countedSequence = line.sequence
+    this.#electedTerms.add(line.term)
     this.#barriers[line.kind === 'abort' ? 'aborted' : unilateral ? 'unilateral' : 'released'] += 1
     if (line.kind === 'release') this.#waits.observe((line.waitedMs ?? 0) / 1000)
   }
@@ -132,14 +134,14 @@ export class Metrics {
 
   progress(peer: string, agent: string, progress: AgentProgress): void {
     // A node that takes no part in a plan learns of it only by its progress.
-    if (progress.uid !== this.#uid && !this.#options.standpoint.state().isInPlan) this.#follow(progress.uid)
+    if (progress.uid !== this.#uid && !this.#options.standpoint.state().isInPlan) this.#beginPlan(progress.uid)
     if (progress.uid === this.#uid) this.#work.progress(agent, progress, performance.now(), peer)
   }
 
   /** Returns the counters that a command must keep for one that attaches later. Null before the first plan. */
   saved(): z.infer<typeof savedSchema> | null {
     if (this.#uid === '') return null
-    return { uid: this.#uid, work: this.#work.saved(), elected: [...this.#elected], lost: [...this.#lost] }
+    return { uid: this.#uid, work: this.#work.saved(), elected: [...this.#electedTerms], lost: [...this.#lostTerms] }
   }
 
   /** Takes over the counters that `saved` has returned for this plan, and ignores anything else. Call it at the start of the plan. */
@@ -148,31 +150,31 @@ export class Metrics {
     if (saved?.uid !== this.#uid) return
 
     this.#work.restore(saved.work)
-    for (const term of saved.elected) this.#elected.add(term)
-    for (const term of saved.lost) this.#lost.add(term)
+    for (const term of saved.elected) this.#electedTerms.add(term)
+    for (const term of saved.lost) this.#lostTerms.add(term)
   }
 
   /** Counts what the results have, and a command hasn't heard. That may be the whole plan: then `earlier` is restored first. */
   conclude(folder: ResultFolder, earlier: unknown): void {
     if (this.#uid === '') {
-      this.#follow(this.#options.watch.shown?.uid ?? '')
+      this.#beginPlan(this.#options.watch.shown?.uid ?? '')
       this.restore(earlier)
     }
     this.#countResults()
     this.#work.folder(folder)
 
-    const unheard = folder.decisions.filter(({ sequence }) => sequence > this.#sequence)
+    const unheard = folder.decisions.filter(({ sequence }) => sequence > this.#countedSequence)
     for (const line of unheard) this.#countBarrier(line, line.unilateral === true)
     const { status } = folder.summary
-    if (!this.#hasEnded && status !== 'running') this.#plans[status] += 1
+    if (!this.#isEndCounted && status !== 'running') this.#plans[status] += 1
   }
 
   /** Begins to count another plan. */
-  #follow(uid: string): void {
+  #beginPlan(uid: string): void {
     if (uid === this.#uid || uid === this.#uidBefore) return
     this.#uidBefore = this.#uid
     this.#uid = uid
-    this.#hasEnded = false
+    this.#isEndCounted = false
     this.#work.beginPlan()
   }
 
@@ -185,23 +187,17 @@ export class Metrics {
     }
   }
 
-  /**
-   * OpenMetrics for clients that request it, such as Prometheus, else the older text format, which writes `_total` in the
-   * names of counters too.
-   */
+  /** Returns OpenMetrics for clients that request it, such as Prometheus, and else the older text format. */
   async text(accept: string, wanted: Wanted): Promise<{ type: string; body: string }> {
     this.#isScraped = true
     this.#countResults()
     this.#fill(wanted)
     const body = await this.#registry.metrics()
     if (accept.includes('application/openmetrics-text')) return { type: prom.Registry.OPENMETRICS_CONTENT_TYPE, body }
-    const plain = body.replace(
-      /^# HELP (\S+) (.*)\n# TYPE \1 counter$/gm,
-      '# HELP $1_total $2\n# TYPE $1_total counter',
-    )
-    return { type: prom.Registry.PROMETHEUS_CONTENT_TYPE, body: plain }
+    return { type: prom.Registry.PROMETHEUS_CONTENT_TYPE, body: withTotalInCounterNames(body) }
   }
 
+  /** Makes all samples of one scrape. */
   #fill({ agents: scope, stages }: Wanted): void {
     this.#samples.clear()
     const { watch, standpoint, runId: run, version } = this.#options
@@ -256,8 +252,8 @@ export class Metrics {
     const { term, isInPlan, clock: measured } = standpoint.state()
     const leader = standpoint.leader()
     for (const group of Map.groupBy(standpoint.peers(), (peer) => `${peer.role} ${peer.connected}`).values()) {
-      for (const peer of group.slice(0, 1))
-        this.#set('peers', group.length, { role: peer.role, connected: `${peer.connected}` })
+      const [peer] = group
+      if (peer !== undefined) this.#set('peers', group.length, { role: peer.role, connected: `${peer.connected}` })
     }
     this.#set('isLeader', standpoint.isLeader() ? 1 : 0)
     if (leader !== null) this.#set('leader', 1, { leader })
@@ -272,8 +268,8 @@ export class Metrics {
     for (const [outcome, count] of Object.entries(this.#barriers)) this.#set('barriers', count, { outcome })
     for (const [status, count] of Object.entries(this.#plans)) this.#set('plans', count, { status })
     for (const [reason, count] of this.#rejected) this.#set('rejected', count, { reason })
-    this.#set('leadersElected', this.#elected.size)
-    this.#set('leadersLost', this.#lost.size)
+    this.#set('leadersElected', this.#electedTerms.size)
+    this.#set('leadersLost', this.#lostTerms.size)
     const { user, system } = process.cpuUsage()
     this.#set('cpu', (user + system) / 1e6)
     this.#set('memory', process.memoryUsage.rss())
@@ -286,17 +282,18 @@ export class Metrics {
     for (const one of view.agents.slice(0, AGENTS_MAX)) {
       const { name: agent, progress } = one
       const state = view.end === null ? one.state : AFTER_END[one.state]
-      const isOwn = isChosen(agent)
-      // A lost agent can't report itself.
-      if (isOwn || (isLeader && state === 'dead')) this.#set('agentState', 1, { agent, state })
-      if (!isOwn || !isLoadKnown || progress === null || view.end !== null) continue
+      // A lost agent can't report itself, so the leader does.
+      if (isChosen(agent) || (isLeader && state === 'dead')) this.#set('agentState', 1, { agent, state })
+      if (!isChosen(agent) || !isLoadKnown || progress === null || view.end !== null) continue
+
       const isWorking = state === 'working'
       const done = state === 'ready' ? 1 : progress.done
       if (done !== null) this.#set('agentDone', done, { agent })
-      // An old report no longer says how fast the agent is.
-      if (isWorking && now - (one.heardAt ?? now) >= silentAfterMs(view.agents)) continue
-      // An agent that is only cut off may still load the storage.
-      if (state === 'dead' && !one.hasEnded) continue
+
+      // The rate is unknown if the report is old, or if the agent is only cut off and may still load the storage.
+      const isReportOld = isWorking && now - (one.heardAt ?? now) >= silentAfterMs(view.agents)
+      const mayBeCutOff = state === 'dead' && !one.hasEnded
+      if (isReportOld || mayBeCutOff) continue
       this.#set('agentOpsRate', isWorking ? progress.opsPerSecond : 0, { agent })
       this.#set('agentBytesRate', isWorking ? progress.bytesPerSecond : 0, { agent })
       if (isWorking) this.#set('agentP99', progress.p99Ns / 1e9, { agent })
@@ -335,4 +332,9 @@ export class Metrics {
     const samples = this.#samples.getOrInsertComputed(key, () => new Map())
     samples.set(suffix + JSON.stringify(labels), { metricName: families[key].name + suffix, labels, value })
   }
+}
+
+/** For the older format: turns `# HELP ops ...` and `# TYPE ops counter` into `# HELP ops_total ...` and `# TYPE ops_total counter`. */
+function withTotalInCounterNames(text: string): string {
+  return text.replace(/^# HELP (\S+) (.*)\n# TYPE \1 counter$/gm, '# HELP $1_total $2\n# TYPE $1_total counter')
 }

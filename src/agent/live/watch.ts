@@ -22,10 +22,7 @@ export interface ShownPlan {
   folder(): ResultFolder
 }
 
-/**
- * Keeps the running plan or the last one for the live page and the metrics, and calls `onChange` when there is something new for its
- * report.
- */
+/** Calls `onChange` when there is something new for the report of the shown plan. */
 export class RunWatch {
   /** The plan whose decisions were heard last. */
   plan: WatchedPlan | null = null
@@ -40,7 +37,7 @@ export class RunWatch {
   /** The results that a command has written or fetched. They replace the watched plan. */
   #concluded: ShownPlan | null = null
   /** A node's own store of editions, which may come before the start of its plan. */
-  #held: { readonly uid: string; readonly editions: Editions } | null = null
+  #nodeEditions: { readonly uid: string; readonly editions: Editions } | null = null
   readonly #runId: string
   readonly #onChange: () => void
 
@@ -64,7 +61,7 @@ export class RunWatch {
       this.resultsDir = null
       this.startFailure = null
       this.plan = new WatchedPlan(this.#runId, document.decision, at, this.machines)
-      if (this.#held?.uid === this.plan.uid) this.plan.editions = this.#held.editions
+      if (this.#nodeEditions?.uid === this.plan.uid) this.plan.editions = this.#nodeEditions.editions
     }
 
     if (this.plan?.take(document, at) === true) this.#changed()
@@ -72,7 +69,8 @@ export class RunWatch {
 
   /** Shows why a plan didn't start. It does nothing while a plan runs. */
   failToStart(reason: string): void {
-    if (this.shown?.view.end !== null) this.startFailure = reason
+    const isRunning = this.shown?.view.end === null
+    if (!isRunning) this.startFailure = reason
   }
 
   /** Records the progress of any agent, if it is about the running stage. */
@@ -90,7 +88,7 @@ export class RunWatch {
 
   /** Makes a plan read a node's own store of editions; a command gets them as documents. It may come before the start of its plan. */
   editions({ uid }: PlanRef, editions: Editions): void {
-    this.#held = { uid, editions }
+    this.#nodeEditions = { uid, editions }
     if (this.plan?.uid === uid) this.plan.editions = editions
   }
 
@@ -121,18 +119,18 @@ export class WatchedPlan implements ShownPlan {
   readonly machines: MachineHistory
   view: views.PlanView
   stage = new LiveStage(0, [])
-  /** The editions that have come as documents. */
-  readonly #told = new Editions()
-  /** The editions that arrive without being asked for: those, or the store of a node. */
-  editions = this.#told
+  /** The editions (agents' results so far) that a command has got as documents. */
+  readonly #receivedEditions = new Editions()
+  /** The editions that the live page reads. On a node, `RunWatch` replaces them with the node's own store. */
+  editions = this.#receivedEditions
   /** The names of the agents at the start, in the order that chooses their witnesses. */
   readonly roster: readonly string[]
   /** When agents finished the running stage, own clock, ms. */
   readonly changedAt = new Map<string, number>()
   /** Decoding reports takes time, so they are only added when somebody asks for the results. */
-  readonly #unread: ((results: ResultsSoFar) => void)[] = []
-  /** Without what is in `#unread`. */
-  readonly #record: ResultsSoFar
+  readonly #pendingAdditions: ((results: ResultsSoFar) => void)[] = []
+  /** Without what is in `#pendingAdditions`. */
+  readonly #results: ResultsSoFar
   /** Null after a change. With many agents, it takes too long to make for each scrape. */
   #summary: RunSummary | null = null
   /** By peer ID: the name in this plan, which differs from the peer's own if another peer has the same. */
@@ -140,7 +138,7 @@ export class WatchedPlan implements ShownPlan {
   /** When the last decision let the running stage begin: Unix ms on its leader's clock. */
   #releasedAt = 0
   /** The agents' rows up to this time are in `machines`. */
-  #rowsUntil = 0
+  #machineRowsUntil = 0
 
   constructor(runId: string, start: StartDecision, now: number, machines: MachineHistory) {
     this.uid = start.plan.uid
@@ -148,7 +146,7 @@ export class WatchedPlan implements ShownPlan {
     this.roster = start.members.map(({ name }) => name)
     const named = start.spec.stages.map(({ name }) => ({ name, type: '', expectedSeconds: null }))
     this.view = views.newPlanView(runId, named, now)
-    this.#record = new ResultsSoFar(runId, start, NO_OUTLINE)
+    this.#results = new ResultsSoFar(runId, start, NO_OUTLINE)
   }
 
   nameOf(peer: string): string | undefined {
@@ -156,19 +154,19 @@ export class WatchedPlan implements ShownPlan {
   }
 
   describe(outline: Outline): void {
-    this.#record.outline = outline
+    this.#results.outline = outline
     this.view = { ...this.view, stages: views.stageViews(outline) }
     this.#summary = null
   }
 
   addLater(add: (results: ResultsSoFar) => void): void {
-    this.#unread.push(add)
+    this.#pendingAdditions.push(add)
     this.#summary = null
   }
 
   results(): ResultsSoFar {
-    for (const add of this.#unread.splice(0)) add(this.#record)
-    return this.#record
+    for (const add of this.#pendingAdditions.splice(0)) add(this.#results)
+    return this.#results
   }
 
   summary(): RunSummary {
@@ -178,11 +176,11 @@ export class WatchedPlan implements ShownPlan {
 
   folder(): ResultFolder {
     const folder = this.results().folder(this.#end())
-    // Progress lacks the end of each stage, and the time in which nobody listened.
-    const unseen = folder.perf.filter(({ at }) => at > this.#rowsUntil)
+    // Add the machines' rows from the results, because progress reports lack the end of each stage, and the time in which nobody listened.
+    const unseen = folder.perf.filter(({ at }) => at > this.#machineRowsUntil)
     for (const row of clientRowsOf(folder.summary, unseen)) this.machines.clients.add(row)
-    this.#rowsUntil = unseen.at(-1)?.at ?? this.#rowsUntil
-    return { ...folder, plan: shownPlan(this.#record.start.spec.yaml), machines: this.machines }
+    this.#machineRowsUntil = unseen.at(-1)?.at ?? this.#machineRowsUntil
+    return { ...folder, plan: shownPlan(this.#results.start.spec.yaml), machines: this.machines }
   }
 
   #end() {
@@ -199,6 +197,7 @@ export class WatchedPlan implements ShownPlan {
     const sample = machineInText(host?.sample ?? '')
     if (!host || !sample) return
     const { loadAt, openedAt } = this.view
+    // The start of the load on the leader's clock: as an edition says, or else the release plus the time that the preparing took.
     const startedAt = this.stage.startedAt ?? this.#releasedAt + (loadAt ?? openedAt) - openedAt
     const endedAt = startedAt + 1000 * progress.seconds - host.ageMs
     this.machines.clients.add({ name: clientName(name, host.name), endedAt, sample })
@@ -217,7 +216,7 @@ export class WatchedPlan implements ShownPlan {
         this.#summary = null
         return true
       case 'observed':
-        return this.view.end === null && this.#record.observe(document.observation)
+        return this.view.end === null && this.#results.observe(document.observation)
       case 'members':
         this.view = views.withMembers(this.view, document)
         for (const { peer, name } of document.members) this.#names.set(peer, name)
@@ -227,7 +226,7 @@ export class WatchedPlan implements ShownPlan {
         this.#noteStates(now)
         return false
       case 'editions':
-        for (const edition of document.editions) this.#told.add(edition)
+        for (const edition of document.editions) this.#receivedEditions.add(edition)
         return false
       default:
         this.view = views.withNews(this.view, document)
@@ -249,7 +248,7 @@ export class WatchedPlan implements ShownPlan {
       this.#releasedAt = decision.startAt
       this.machines.cutAt(decision.startAt)
     }
-    this.#told.settle(decision)
+    this.#receivedEditions.settle(decision)
     this.changedAt.clear()
     for (const { peer, name } of decision.members) this.#names.set(peer, name)
   }

@@ -1,4 +1,8 @@
-/** What the agents have done, as counters for metrics: from their progress, and then from their results. No clock. */
+/**
+ * What the agents have done, as counters for metrics: from their progress, and then from their results. No clock.
+ *
+ * Counters come in lists, which are added position by position. A list named `work` is always [operations, bytes, errors].
+ */
 
 import { z } from 'zod'
 import type { ResultFolder } from '../../results/mod.ts'
@@ -25,8 +29,8 @@ export interface StageLatency {
   readonly below: readonly number[]
 }
 
-/** When a report came, and how long it is until the next one, ms. Null for values that count at once. */
-type Rise = { readonly at: number; readonly ms: number } | null
+/** How counters get to new values: evenly, for `ms` from the time `at` on, or with a jump. */
+type Rise = { readonly at: number; readonly ms: number } | 'jump'
 
 /**
  * Counters that rise evenly to the last report until the next one is due. If they jumped, two scrapes that are 10 s apart would
@@ -35,22 +39,24 @@ type Rise = { readonly at: number; readonly ms: number } | null
 class Counters {
   #from: readonly number[] = []
   #to: readonly number[] = []
-  #rise: Rise = null
+  #rise: Rise = 'jump'
 
   raise(values: readonly number[], rise: Rise): void {
     const to = values.map((value, at) => Math.max(value, this.#to[at] ?? 0))
-    this.#from = rise === null ? to : this.read(rise.at)
+    this.#from = rise === 'jump' ? to : this.read(rise.at)
     this.#to = to
     this.#rise = rise
   }
 
   read(now: number): number[] {
-    const share = this.#rise === null ? 1 : Math.min(1, (now - this.#rise.at) / this.#rise.ms)
-    return this.#to.map((to, at) => Math.floor(to - (to - (this.#from[at] ?? 0)) * (1 - share)))
+    const share = this.#rise === 'jump' ? 1 : Math.min(1, (now - this.#rise.at) / this.#rise.ms)
+    return this.#to.map((to, at) => {
+      const stillToRise = (to - (this.#from[at] ?? 0)) * (1 - share)
+      return Math.floor(to - stillToRise)
+    })
   }
 }
 
-/** Operations, bytes, errors. */
 const workSchema = z.array(z.number().min(0)).max(3).readonly()
 
 /** What one process has reported in a stage. `work`: in its last report. `total`: with what it did before its counts began again. */
@@ -70,7 +76,6 @@ type SavedWork = z.infer<typeof savedWorkSchema>
 /** One agent in one stage. It has done at least what its processes have reported, and at least what its results say. */
 class AgentInStage {
   isFinal = false
-  /** Operations, bytes, errors. */
   readonly work = new Counters()
   /** By op: `totalNs`, then `below`. */
   readonly latencies = new Map<string, Counters>()
@@ -110,29 +115,26 @@ function countersOf({ totalNs, first, counts }: LatencyBins): number[] {
 }
 
 interface Account {
-  /** Totals of earlier plans. */
-  readonly before: readonly number[]
+  readonly earlierPlans: readonly number[]
   /** By sequence. */
-  readonly parts: Map<number, AgentInStage>
+  readonly stages: Map<number, AgentInStage>
 }
 
-/**
- * Counts each agent's operations, bytes, errors and latencies for Prometheus: first from its progress reports, then from its results. The
- * counters never decrease.
- */
+/** Has the counters of all agents. They never decrease. */
 export class WorkTally {
   readonly #accounts = new Map<string, Account>()
-  /** Decoding histograms takes time. */
-  readonly #counted = new WeakSet<AgentStage['result']>()
+  /** Each result is only counted once, because decoding its histograms takes time. */
+  readonly #countedResults = new WeakSet<AgentStage['result']>()
 
   /** Keeps only the totals of the last plan. */
   beginPlan(): void {
-    for (const [agent, before] of this.totals(Infinity)) this.#accounts.set(agent, { before, parts: new Map() })
+    for (const [agent, earlierPlans] of this.totals(Infinity))
+      this.#accounts.set(agent, { earlierPlans, stages: new Map() })
   }
 
   progress(agent: string, { sequence, progress, latencies = [] }: AgentProgress, now: number, peer = agent): void {
-    const part = this.#partOf(agent, sequence)
-    const last = part?.processes.get(peer)
+    const inStage = this.#agentInStage(agent, sequence)
+    const last = inStage?.processes.get(peer)
     if (last !== undefined && isOutdated(progress, { seconds: last.seconds, ops: last.work[0] ?? 0 })) return
 
     const { seconds, ops, bytes, errors } = progress
@@ -142,38 +144,35 @@ export class WorkTally {
     const reportSeconds = reportSecondsOf(this.#accounts.size)
     // Work that nobody has watched, as before an `--attach`, wasn't done in the next second.
     const isAfterGap = seconds - (last?.seconds ?? 0) > 2 * reportSeconds
-    part?.take(
+    inStage?.take(
       { peer, seconds, work, total: added(last?.total ?? [], growth), latencies },
-      isAfterGap ? null : { at: now, ms: 1000 * reportSeconds },
+      isAfterGap ? 'jump' : { at: now, ms: 1000 * reportSeconds },
     )
   }
 
   /** Raises an agent's counters in a stage to its result, which covers all its processes together. */
   result(sequence: number, { agent, result }: Pick<AgentStage, 'agent' | 'result'>): void {
-    const part = this.#partOf(agent, sequence)
-    if (part === null || this.#counted.has(result)) return
-    this.#counted.add(result)
+    const inStage = this.#agentInStage(agent, sequence)
+    if (inStage === null || this.#countedResults.has(result)) return
+    this.#countedResults.add(result)
 
     const { stats, warmup } = result
     const { ops, bytes, errors } = sumOf(stats)
     const work = [ops + warmup.ops, bytes + warmup.bytes, errors + warmup.errors]
     const histograms = stats.map(({ op, totalNs, histogram }) => ({ op, totalNs, counts: decodeHistogram(histogram) }))
-    part.raise(work, binsByOp(histograms), null)
-    // A late agent works on after its edition.
-    if (result.soFar === undefined) part.finish(work)
+    inStage.raise(work, binsByOp(histograms), 'jump')
+    // A result with `soFar` is only an edition: its agent was late, and works on.
+    if (result.soFar === undefined) inStage.finish(work)
   }
 
-  /**
-   * Raises the counters to those of a result folder. That adds the stages whose decisions weren't heard, and reports that no decision
-   * contained.
-   */
+  /** Raises the counters to those of a result folder, which also has unheard stages, and reports that no decision contained. */
   folder({ summary, latencies }: ResultFolder): void {
     const logs = Map.groupBy(latencies, ({ sequence, agent }) => `${sequence} ${agent}`)
 
     for (const { sequence, agents } of summary.stages) {
       for (const { name, ops: figures, warmup } of agents) {
-        const part = this.#partOf(name, sequence)
-        if (part === null || part.isFinal) continue
+        const inStage = this.#agentInStage(name, sequence)
+        if (inStage === null || inStage.isFinal) continue
 
         const { ops, bytes, errors } = sumOf(figures)
         const work = added(warmup === undefined ? [] : [warmup.ops, warmup.bytes, warmup.errors], [ops, bytes, errors])
@@ -181,37 +180,37 @@ export class WorkTally {
           const totalNs = sum(figures, (one) => (one.op === op ? 1000 * one.meanUs * timedIn(one) : 0))
           return { op, totalNs, counts: decodeHistogram(histogram) }
         })
-        part.raise(work, binsByOp(histograms), null)
+        inStage.raise(work, binsByOp(histograms), 'jump')
       }
     }
   }
 
   saved(): SavedWork {
-    return [...this.#accounts].flatMap(([agent, { parts }]) =>
-      [...parts].flatMap(([sequence, part]) =>
-        [...part.processes.values()].map((one) => ({ ...one, agent, sequence })),
+    return [...this.#accounts].flatMap(([agent, { stages }]) =>
+      [...stages].flatMap(([sequence, inStage]) =>
+        [...inStage.processes.values()].map((one) => ({ ...one, agent, sequence })),
       ),
     )
   }
 
   /** Takes over the progress that `saved` has returned. Call it before any progress or result of the plan. */
   restore(saved: SavedWork): void {
-    for (const { agent, sequence, ...process } of saved) this.#partOf(agent, sequence)?.take(process, null)
+    for (const { agent, sequence, ...process } of saved) this.#agentInStage(agent, sequence)?.take(process, 'jump')
   }
 
   /** Operations, bytes and errors in all stages and plans, with their warm-ups. They never decrease. */
   totals(now: number): [agent: string, work: readonly number[]][] {
-    return [...this.#accounts].map(([agent, { before, parts }]) => [
+    return [...this.#accounts].map(([agent, { earlierPlans, stages }]) => [
       agent,
-      [...parts.values()].reduce((soFar, { work }) => added(soFar, work.read(now)), before),
+      [...stages.values()].reduce((soFar, { work }) => added(soFar, work.read(now)), earlierPlans),
     ])
   }
 
-  /** Returns the latency histograms of the chosen agents together, for the last `stages` stages of this plan that had operations. */
-  latencies(isChosen: (agent: string) => boolean, stages: number, now: number): StageLatency[] {
-    const parts = [...this.#accounts].flatMap(([agent, { parts }]) => (isChosen(agent) ? [...parts] : []))
-    const measured = parts.filter(([, { latencies }]) => latencies.size > 0).sort(([a], [b]) => a - b)
-    return [...Map.groupBy(measured, ([sequence]) => sequence)].slice(-stages).flatMap(([sequence, ofStage]) => {
+  /** Returns the latency histograms of the chosen agents together, for the last `count` stages of this plan that had operations. */
+  latencies(isChosen: (agent: string) => boolean, count: number, now: number): StageLatency[] {
+    const chosen = [...this.#accounts].flatMap(([agent, { stages }]) => (isChosen(agent) ? [...stages] : []))
+    const measured = chosen.filter(([, { latencies }]) => latencies.size > 0).sort(([a], [b]) => a - b)
+    return [...Map.groupBy(measured, ([sequence]) => sequence)].slice(-count).flatMap(([sequence, ofStage]) => {
       const sums = new Map<string, number[]>()
       for (const [, { latencies }] of ofStage) {
         for (const [op, counters] of latencies) sums.set(op, added(sums.get(op) ?? [], counters.read(now)))
@@ -220,10 +219,10 @@ export class WorkTally {
     })
   }
 
-  #partOf(agent: string, sequence: number): AgentInStage | null {
+  #agentInStage(agent: string, sequence: number): AgentInStage | null {
     if (this.#accounts.size >= AGENTS_MAX && !this.#accounts.has(agent)) return null
-    const { parts } = this.#accounts.getOrInsertComputed(agent, () => ({ before: [], parts: new Map() }))
-    return parts.getOrInsertComputed(sequence, () => new AgentInStage())
+    const { stages } = this.#accounts.getOrInsertComputed(agent, () => ({ earlierPlans: [], stages: new Map() }))
+    return stages.getOrInsertComputed(sequence, () => new AgentInStage())
   }
 }
 

@@ -21,9 +21,7 @@ const CLOSE_MS = 2000
 /** The newest ones are kept for a collector that can't take them now. */
 const SPANS_MAX = 2048
 
-/**
- * Returns an observer that makes spans from this node's events, and sends them in batches to the OTLP collector that the environment names.
- */
+/** Returns an observer that makes spans from this node's events, and sends them in batches to the collector that the environment names. */
 export function openTraces(options: TracingOptions): Tracing {
   const sender = new Sender(options)
   const spans = new PlanSpans({ ...options, done: (span) => sender.add(span) })

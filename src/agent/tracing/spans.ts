@@ -1,4 +1,4 @@
-/** Makes spans from the events that this node logs. Times are on its own clock, as in the log. */
+/** Makes spans from the events that this node logs: one for each plan, stage and wait at a barrier. Times are on its own clock. */
 
 import type { StartDecision } from '../../barrier/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
@@ -24,7 +24,6 @@ interface OpenPlan {
   barrier: { readonly span: Span; readonly sequence: number } | null
 }
 
-/** Makes trace spans from this node's events: one for each plan, stage and wait at a barrier. */
 export class PlanSpans {
   readonly #options: PlanSpansOptions
   #plan: OpenPlan | null = null

@@ -3,50 +3,8 @@
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { sizeText } from '../../shared/quantities.ts'
-import {
-  AGENTS_MAX,
-  agents,
-  allow,
-  allowOnly,
-  cleanupRun,
-  client,
-  command,
-  ctrlC,
-  endpoint,
-  envFile,
-  exitCodes,
-  faultFlags,
-  faultsRuleOut,
-  file,
-  hostList,
-  hostRules,
-  hosts,
-  insecure,
-  interfaces,
-  json,
-  killing,
-  killRules,
-  label,
-  launching,
-  lingerAlone,
-  lingering,
-  noMdns,
-  out,
-  pages,
-  planFile,
-  policies,
-  port,
-  proxy,
-  runId,
-  secretFile,
-  servers,
-  servesDetached,
-  set,
-  settings,
-  skips,
-  skipsPrepare,
-  vmIdentity,
-} from './common-flags.ts'
+import { command } from './command.ts'
+import * as common from './common-flags.ts'
 import {
   address,
   count,
@@ -67,31 +25,33 @@ import { copyCounts, shellText } from './load-values.ts'
 import { check, diagnose, profile } from './planless-commands.ts'
 import { accept, report } from './record-commands.ts'
 
-export { AGENTS_MAX, OUT_DEFAULT, PORT_DEFAULT, type Rule } from './common-flags.ts'
+export type { Rule } from './command.ts'
+export { AGENTS_MAX, OUT_DEFAULT, PORT_DEFAULT } from './common-flags.ts'
 
 export const QUICKSTART = fileURLToPath(new URL('../../../examples/quickstart.yaml', import.meta.url))
 
 const resume = optional('RESULTS', path, 'continue the interrupted run of this result folder; needs no plan')
-// Rules that `run` and `submit` share. `Rule` says how to read them.
 
-const resumesAlone = {
+// Rules that `run` and `submit` share. Each refuses a line that has a flag of `given`, one of `with`, and none of `without`.
+
+const resumeExcludesPlanFlags = {
   given: ['resume'],
   with: ['plan', 'set', 'attach', 'cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
   error:
     '--resume: the folder has the plan, so it takes no plan, --set, --attach, --cleanup-run or flags that leave out stages',
 } as const
-const setsNewPlan = {
+const setExcludesAttach = {
   given: ['set'],
   with: ['attach'],
   error: '--set: cannot be combined with --attach, which follows a plan that was submitted before',
 } as const
-const followsAsItIs = {
+const attachExcludesSkipFlags = {
   given: ['attach'],
   with: ['cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
   error:
     '--attach: follows a plan that was submitted before, so it takes no --cleanup-run or flags that leave out stages',
 } as const
-const keepsLabel = {
+const labelNeedsNewRun = {
   given: ['label'],
   with: ['attach', 'resume'],
   error: '--label: a run keeps the label that it was started with. Leave it out with --attach and --resume',
@@ -102,19 +62,19 @@ export const run = command({
   summary: 'run a plan on this machine or on other hosts, and show the results',
   options: {
     plan: flag('PLAN.yaml', path.default(QUICKSTART)),
-    set,
-    ...hosts,
+    set: common.set,
+    ...common.hosts,
     ssh: toggle("run over SSH, with the agents' addresses and the SSH settings from the plan"),
-    port,
+    port: common.port,
     attach: optional(
       'RUN',
       peerName,
       'reconnect to a run on other hosts, or fetch its results; needs no plan. If RUN is not found, Paceline lists the runs on those hosts',
     ),
-    agents: agents(
+    agents: common.agents(
       'number of local agents or pods (default: as many as the plan names, else 1 agent or 3 pods). Faults such as --kill, rejoin, shift and a consistency stage get 3 agents',
     ),
-    ...skips,
+    ...common.skipFlags,
     beforeEach: optional(
       'TEXT',
       shellText,
@@ -129,38 +89,38 @@ export const run = command({
       },
     ),
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
-    cleanupRun,
+    cleanupRun: common.cleanupRun,
     resume,
-    ...killing,
-    secretFile,
-    envFile,
-    allow: allowOnly,
+    ...common.faultAndRestartFlags,
+    secretFile: common.secretFile,
+    envFile: common.envFile,
+    allow: common.allowOnly,
     allowExec: toggle('not needed: "paceline run" always allows the plan\'s commands'),
-    endpoint,
-    interfaces: interfaces({
+    endpoint: common.endpoint,
+    interfaces: common.interfaces({
       excludes: [{ flag: 'attach' }, { flag: 'resume', advice: 'The folder has the plan, with its interfaces' }],
     }),
-    ...launching,
+    ...common.launchFlags,
   },
   rules: [
-    lingerAlone,
-    resumesAlone,
-    setsNewPlan,
-    keepsLabel,
-    skipsPrepare,
+    common.lingerNeedsHttp,
+    resumeExcludesPlanFlags,
+    setExcludesAttach,
+    labelNeedsNewRun,
+    common.prepareOnlyExcludesSkipPrepare,
     {
       given: ['cleanupRun'],
       with: ['runId', 'prepareOnly', 'skipPrepare', 'noCleanup'],
       error: '--cleanup-run: cannot be combined with --run-id or flags that leave out stages',
     },
     { given: ['attach'], with: ['plan'], error: '--attach: needs no plan: it follows the one that was submitted' },
-    followsAsItIs,
+    attachExcludesSkipFlags,
     { given: ['attach'], with: ['runId'], error: '--attach: names the run itself. Leave out --run-id' },
-    ...killRules,
-    ...faultsRuleOut('attach'),
-    ...hostRules(['ssh'], ['attach']),
+    ...common.killRules,
+    ...common.faultsExclude('attach'),
+    ...common.hostRules(['ssh'], ['attach']),
   ],
-  notes: [`${planFile} Without a plan, a short example runs.`, policies, ctrlC, exitCodes],
+  notes: [`${common.planFile} Without a plan, a short example runs.`, common.policies, common.ctrlC, common.exitCodes],
 })
 
 const replay = command({
@@ -205,25 +165,25 @@ const replay = command({
       size.transform(sizeText),
       'for LLM KV cache traces: size of each block (default: 64KiB)',
     ),
-    ...hosts,
-    port,
-    agents: agents('number of local agents (default: 1) or pods (default: 3)'),
-    secretFile,
-    envFile,
-    allow: allowOnly,
-    endpoint,
-    interfaces: interfaces(),
-    set: settings(
+    ...common.hosts,
+    port: common.port,
+    agents: common.agents('number of local agents (default: 1) or pods (default: 3)'),
+    secretFile: common.secretFile,
+    envFile: common.envFile,
+    allow: common.allowOnly,
+    endpoint: common.endpoint,
+    interfaces: common.interfaces(),
+    set: common.settings(
       'set a limit, as in --set expect.copies_above=9 or --set expect.p99_below=5ms, or a key for all requests to object storage; may be repeated',
     ),
-    ...launching,
+    ...common.launchFlags,
   },
-  rules: [lingerAlone, ...hostRules([])],
+  rules: [common.lingerNeedsHttp, ...common.hostRules([])],
   notes: [
     'LOG is a log of "paceline capture"; an access log of S3, MinIO, nginx or Ceph; an operation log of Paceline, sai3-bench or warp; a result ' +
       'folder with the logs of all agents; or a trace of a KV cache. The command brings its rows to other hosts.',
-    ctrlC,
-    exitCodes,
+    common.ctrlC,
+    common.exitCodes,
   ],
 })
 
@@ -246,7 +206,7 @@ export const node = command({
   name: 'node',
   summary: 'start one agent, which joins agents with the same run ID and waits for plans',
   options: {
-    runId,
+    runId: common.runId,
     name: optional('NAME', peerName, 'name of this agent (default: <hostname>-<pid>)'),
     listen: repeatable(
       'ADDRESS',
@@ -254,9 +214,9 @@ export const node = command({
       'address to listen on: a multiaddr or HOST:PORT; may be repeated (default: loopback, any free port)',
     ),
     join: repeatable('ADDRESS', address, 'address of an agent to join: a multiaddr or HOST:PORT; may be repeated'),
-    secretFile,
-    envFile,
-    allow: allow(
+    secretFile: common.secretFile,
+    envFile: common.envFile,
+    allow: common.allow(
       'storage that plans may use; may be repeated (default: a "paceline" folder in the temp and working directories)',
     ),
     allowExec: toggle('allow plans to run commands (custom stages)'),
@@ -268,18 +228,18 @@ export const node = command({
     workHere: toggle(
       'run fio in the current folder; needs --allow-plan. If --allow specifies a folder, fio runs there instead',
     ),
-    endpoint,
-    insecure,
-    proxy,
-    vmIdentity,
-    out,
-    ...pages,
+    endpoint: common.endpoint,
+    insecure: common.insecure,
+    proxy: common.proxy,
+    vmIdentity: common.vmIdentity,
+    out: common.out,
+    ...common.httpFlags,
     results: optional(
       'all|reports',
       z.enum(['all', 'reports'], 'must be all or reports'),
       'with reports, keep only the agents\' raw reports, from which "paceline report" can build the other files later (default: all)',
     ),
-    linger: optional('SECONDS', seconds, `with --once: ${lingering}`),
+    linger: optional('SECONDS', seconds, `with --once: ${common.lingerHelp}`),
     metrics: optional(
       'own|all',
       z.enum(['own', 'all'], 'must be own or all'),
@@ -290,14 +250,14 @@ export const node = command({
       z.enum(['json', 'pretty'], 'must be json or pretty'),
       'log format (default: pretty on a terminal, else json)',
     ),
-    ...faultFlags('this node, if it is WHO,'),
+    ...common.faultFlags('this node, if it is WHO,'),
     once: toggle('exit after one plan, with its exit code'),
-    noMdns,
+    noMdns: common.noMdns,
     noRendezvous: toggle('do not look for agents on this host through the temp directory'),
     stopOnEof: toggle('exit when standard input closes; ignore Ctrl-C, which the parent process handles'),
   },
   rules: [
-    lingerAlone,
+    common.lingerNeedsHttp,
     { given: ['metrics'], without: ['http'], error: '--metrics needs --http' },
     { given: ['workHere'], without: ['allowPlan'], error: '--work-here needs --allow-plan' },
   ],
@@ -306,7 +266,7 @@ export const node = command({
       'results are kept. The exit code is normally 0. After Ctrl-C during a plan, it is 130. A node with --once exits with 5 ' +
       'if SIGTERM removes it from a running plan. A second signal quits at once. With nohup, the node keeps running when its terminal ' +
       'closes.',
-    exitCodes,
+    common.exitCodes,
   ],
 })
 
@@ -315,30 +275,30 @@ const submit = command({
   summary: 'send a plan to running nodes, and wait for the results',
   options: {
     plan: optional('PLAN.yaml', path),
-    set,
-    label,
-    ...client,
+    set: common.set,
+    label: common.label,
+    ...common.clientFlags,
     runId: flag('ID', peerName.default(''), 'name of the run; needed unless --resume is given'),
-    agents: agents('agents to wait for (default: those in the plan, else all present)'),
-    ...skips,
-    cleanupRun,
+    agents: common.agents('agents to wait for (default: those in the plan, else all present)'),
+    ...common.skipFlags,
+    cleanupRun: common.cleanupRun,
     resume,
     detach: toggle('return as soon as the plan is accepted'),
     attach: toggle(
       "follow the running plan, or fetch the last plan's results; takes no PLAN.yaml. Ctrl-C leaves the plan running",
     ),
-    servers,
-    ...pages,
-    json,
+    servers: common.servers,
+    ...common.httpFlags,
+    json: common.json,
     out: optional('DIR', path, 'folder for the results (default: ./results); not written with --detach'),
   },
   rules: [
-    lingerAlone,
-    servesDetached,
+    common.lingerNeedsHttp,
+    common.httpExcludesDetach,
     { without: ['runId', 'resume'], error: 'submit needs --run-id ID' },
-    resumesAlone,
-    setsNewPlan,
-    keepsLabel,
+    resumeExcludesPlanFlags,
+    setExcludesAttach,
+    labelNeedsNewRun,
     {
       without: ['plan', 'attach', 'resume'],
       error: 'PLAN.yaml: a plan is needed, or --attach for the one that the run has',
@@ -353,24 +313,29 @@ const submit = command({
       with: ['prepareOnly', 'skipPrepare', 'noCleanup'],
       error: '--cleanup-run: cannot be combined with flags that leave out stages',
     },
-    followsAsItIs,
-    skipsPrepare,
+    attachExcludesSkipFlags,
+    common.prepareOnlyExcludesSkipPrepare,
   ],
-  notes: [planFile, policies, `${ctrlC} Ctrl-C cancels a plan that is still waiting for agents.`, exitCodes],
+  notes: [
+    common.planFile,
+    common.policies,
+    `${common.ctrlC} Ctrl-C cancels a plan that is still waiting for agents.`,
+    common.exitCodes,
+  ],
 })
 
 const status = command({
   name: 'status',
   summary: 'show the agents of a run and what they are doing',
   options: {
-    ...client,
+    ...common.clientFlags,
     verbose: toggle("show versions, clock offsets and addresses instead of each agent's activity"),
     untilAllBack: optional(
       'TIME',
       duration.refine((ms) => ms <= 86_400_000, 'must be at most 24h'),
       'first wait up to this long for all agents of the running plan to be working, such as after a restart',
     ),
-    json,
+    json: common.json,
   },
   notes: [
     'Exit codes: 0 on success; 1 if --until-all-back finds agents still missing, or no plan running; 4 if no agent was found.',
@@ -383,18 +348,18 @@ const abort = command({
   name: 'abort',
   summary: 'abort the running plan',
   options: {
-    ...client,
+    ...common.clientFlags,
     reason: flag(
       'TEXT',
       z.string().max(500, 'is too long').default('aborted by hand'),
       'reason to record in the results',
     ),
-    hosts: optional('LIST', hostList, 'log in to these hosts over SSH, and abort the run there'),
-    hostsFile: hosts.hostsFile,
+    hosts: optional('LIST', common.hostList, 'log in to these hosts over SSH, and abort the run there'),
+    hostsFile: common.hosts.hostsFile,
     slurm: toggle('abort the run in its Slurm job'),
     kubernetes: toggle('abort the run in its pods'),
-    namespace: hosts.namespace,
-    json,
+    namespace: common.hosts.namespace,
+    json: common.json,
   },
   rules: [
     { given: ['peer'], with: ['hosts', 'hostsFile', 'slurm', 'kubernetes'], error: chooseOneToAbort },
@@ -414,13 +379,13 @@ const validate = command({
   summary: 'dry run: check a plan and show its stages, objects and bytes, without touching storage',
   options: {
     plan: flag('PLAN.yaml', path),
-    set,
-    agents: agents('assume this many agents (default: as many as "paceline run" would start)'),
-    ...skips,
-    json,
+    set: common.set,
+    agents: common.agents('assume this many agents (default: as many as "paceline run" would start)'),
+    ...common.skipFlags,
+    json: common.json,
   },
-  rules: [skipsPrepare],
-  notes: [planFile, policies, 'Exit codes: 0 valid; 2 not valid.'],
+  rules: [common.prepareOnlyExcludesSkipPrepare],
+  notes: [common.planFile, common.policies, 'Exit codes: 0 valid; 2 not valid.'],
 })
 
 const meet = command({
@@ -433,7 +398,7 @@ const meet = command({
     name: optional('NAME', peerName, 'name of this process in the output (default: <hostname>-<pid>)'),
     peer: repeatable('ADDRESS', address, 'HOST:PORT of a process on another host; may be repeated'),
     listen: optional('ADDRESS', address, 'HOST:PORT to listen on (default: the port of a --peer, else any free port)'),
-    secretFile,
+    secretFile: common.secretFile,
     timeout: optional(
       'SECONDS',
       seconds.refine((ms) => ms > 0, 'must be more than 0'),
@@ -453,22 +418,22 @@ export const verify = command({
   summary: 'check again that the storage still has every write of a failover test',
   options: {
     dir: flag('RESULTS', path),
-    others: repeatable('RESULTS...', path, '', AGENTS_MAX),
+    others: repeatable('RESULTS...', path, '', common.AGENTS_MAX),
     target: optional('URI', place, "check this replica or restored snapshot instead of the plan's target"),
     hosts: optional(
       'LIST',
-      hostList,
+      common.hostList,
       'read on these hosts over SSH; each host checks the objects of the agent that ran on it',
     ),
-    hostsFile: hosts.hostsFile,
+    hostsFile: common.hosts.hostsFile,
     onHost: toggle('only for internal use by Paceline'),
-    endpoint,
-    vmIdentity,
-    insecure,
-    proxy,
-    envFile,
+    endpoint: common.endpoint,
+    vmIdentity: common.vmIdentity,
+    insecure: common.insecure,
+    proxy: common.proxy,
+    envFile: common.envFile,
     wait: flag('SECONDS', seconds.prefault('10'), 'how long to wait for unresponsive storage (default: 10)'),
-    json,
+    json: common.json,
   },
   notes: [
     "This command only reads, and needs no agents. Any agent's result folder works, even if all hosts lost power. If you give several result folders, verify combines their records of acknowledged writes.",
@@ -479,7 +444,7 @@ export const verify = command({
 const keygen = command({
   name: 'keygen',
   summary: 'make the secret key that the agents of a run share',
-  options: { file: file() },
+  options: { file: common.file() },
   notes: ['Without FILE the key is printed. An existing file is never overwritten; a new one is readable only by you.'],
 })
 

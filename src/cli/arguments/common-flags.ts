@@ -1,4 +1,4 @@
-/** `command` declares a command. The rest are the flags, rules and notes that several commands share. */
+/** The flags, rules and notes that several commands share. flags.ts explains the rows of flags, and `Rule` in command.ts the rules. */
 
 import { z } from 'zod'
 import { faultOfInterfaces } from '../../plan/language/interface-names.ts'
@@ -8,7 +8,6 @@ import { parseDuration, sizeText } from '../../shared/quantities.ts'
 import {
   address,
   count,
-  describeFlag,
   duration,
   flag,
   hostPort,
@@ -25,78 +24,7 @@ import {
   url,
 } from './flags.ts'
 
-/** Refuses a command line that has one of the flags in `given`, and one in `with`, but none in `without`. A missing list doesn't count. */
-export interface Rule<K extends string = string> {
-  readonly given?: readonly K[]
-  readonly with?: readonly K[]
-  readonly without?: readonly K[]
-  readonly error: string
-}
-
-/** Declares a command. Returns its row for the table of commands: its operands, flags and rules, and the schema that parses its options. */
-export function command<const N extends string, S extends Readonly<Record<string, z.ZodType>>>(spec: {
-  readonly name: N
-  readonly summary: string
-  /** By name, in camel case. The operands are those without help. */
-  readonly options: S
-  readonly rules?: readonly Rule<NoInfer<keyof S & string>>[]
-  /** The rules that are checked last: after `rules`, and after `needs` and `excludes` of the rows. */
-  readonly lastRules?: readonly Rule<NoInfer<keyof S & string>>[]
-  /** Paragraphs before the examples. */
-  readonly intro?: readonly string[]
-  /** Paragraphs after the flags. */
-  readonly notes: readonly string[]
-}) {
-  const { name, summary, intro = [], notes } = spec
-  // A process needs the rows of one command, and describing all would delay each start.
-  let rows: readonly Row[] | undefined
-  const all = (): readonly Row[] => {
-    rows ??= Object.entries(spec.options).map(describeFlag)
-    return rows
-  }
-  return {
-    name,
-    summary,
-    intro,
-    notes,
-    get rules(): readonly Rule[] {
-      return [...(spec.rules ?? []), ...all().flatMap((row) => rulesOfRow(row, all())), ...(spec.lastRules ?? [])]
-    },
-    get operand() {
-      return all().find(({ help }) => help === '') ?? null
-    },
-    get operands() {
-      return all().filter(({ help }) => help === '')
-    },
-    get flags() {
-      return all().filter(({ help }) => help !== '')
-    },
-    schema: z.object(spec.options).transform((options) => ({ name, options })),
-  }
-}
-
-type Row = ReturnType<typeof describeFlag>
-
-/** Turns a row's `needs` and `excludes` into rules. Throws if they name a flag that the command lacks. */
-function rulesOfRow({ key, name, needs, excludes = [] }: Row, all: readonly Row[]): Rule[] {
-  const rowOf = (wanted: string): Row => {
-    const found = all.find((row) => row.key === wanted)
-    if (found === undefined) throw new Error(`The row of --${name} names "${wanted}", but its command has no such flag`)
-    return found
-  }
-
-  const rules: Rule[] = []
-  if (needs !== undefined) {
-    const needed = rowOf(needs)
-    const placeholder = needed.value === null ? '' : ` ${needed.value}`
-    rules.push({ given: [key], without: [needs], error: `--${name} needs --${needed.name}${placeholder}` })
-  }
-  for (const { flag: other, advice } of excludes) {
-    const refusal = `--${name}: cannot be combined with --${rowOf(other).name}`
-    rules.push({ given: [key], with: [other], error: advice === undefined ? refusal : `${refusal}. ${advice}` })
-  }
-  return rules
-}
+// Agents, their storage, and results
 
 /** More is a typing error. */
 export const AGENTS_MAX = 1000
@@ -118,7 +46,7 @@ export const noMdns = toggle('do not look for agents by multicast DNS')
 export const envFile = file(
   "give the agents this file's variables, such as credentials for S3; their fio jobs and commands don't get them",
 )
-export const client = {
+export const clientFlags = {
   runId,
   peer: repeatable('ADDRESS', address, 'address of an agent: a multiaddr or HOST:PORT; may be repeated'),
   secretFile,
@@ -163,21 +91,27 @@ export const proxy = toggle(
 export const vmIdentity = toggle(
   "authenticate with the IAM role, managed identity or service account of each agent's machine or pod (AWS, Azure, Google), instead of keys",
 )
-export const lingering =
+
+// The live view, and the servers of the storage
+
+export const lingerHelp =
   'keep the --http server up this long after the plan ends, and while a browser has its page open'
-export const pages = {
+export const httpFlags = {
   http: optional(
     'HOST:PORT',
     hostPort,
     'serve the read-only live view and Prometheus metrics at this address; port 0 picks a free port. Addresses other than loopback need a token, which Paceline generates and prints by default',
   ),
   httpTokenFile: file('file with your own token for --http', { env: 'PACELINE_HTTP_TOKEN_FILE' }),
-  linger: optional('SECONDS', seconds, lingering),
+  linger: optional('SECONDS', seconds, lingerHelp),
 }
 export const hostList = z.string().max(100_000, 'is too long')
-/** A user in a URL, a colon before an "@", or a URL whose password has a comma or a slash. It is refused before any message quotes the list. */
-const HAS_PASSWORD =
-  /(?:^|[\s,])(?:https?:\/\/[^\s/,]*|(?:ssh:\/\/)?[^\s,:@]*:(?!\/\/)[^\s,@]*|https?:\/\/[\w.-]*:(?!\d)\S{0,256})@/i
+const USER_IN_URL = /https?:\/\/[^\s/,]*@/ // http://me@store
+const PASSWORD_FOR_SSH = /(?:ssh:\/\/)?[^\s,:@]*:(?!\/\/)[^\s,@]*@/ // me:secret@store
+const ODD_PASSWORD_IN_URL = /https?:\/\/[\w.-]*:(?!\d)\S{0,256}@/ // http://me:se,cr/et@store
+const LOGINS = [USER_IN_URL, PASSWORD_FOR_SSH, ODD_PASSWORD_IN_URL].map(({ source }) => source)
+/** Finds one of these at the start of any entry of a list. It is refused before any message quotes the list. */
+const HAS_PASSWORD = new RegExp(`(?:^|[\\s,])(?:${LOGINS.join('|')})`, 'i')
 export const servers = optional(
   'LIST',
   hostList.refine(
@@ -197,29 +131,37 @@ export const servers = optional(
   },
 )
 /** The last flags of each command that starts agents. */
-export const launching = { vmIdentity, insecure, proxy, servers, ...pages, out, json }
-export const lingerAlone = {
+export const launchFlags = { vmIdentity, insecure, proxy, servers, ...httpFlags, out, json }
+export const lingerNeedsHttp = {
   given: ['linger'],
   without: ['http'],
   error: '--linger: only works together with --http',
 } as const
-export const servesDetached = {
+export const httpExcludesDetach = {
   given: ['http'],
   with: ['detach'],
   error: '--http: the command serves it, and ends with --detach. Give --http to the command with --attach instead',
 } as const
+
+// Changes to the plan
+
 const isTrue = (value: string): boolean => /^true$/i.test(value)
 /** A cleanup of an earlier run leaves out all other stages, whatever the flags say. */
 const ONLY_CLEANS = [{ key: 'cleanup_run' }, { key: 'prepare.cleanup_only', against: isTrue }]
 /** The keys that contradict `--no-cleanup`. */
 export const CLEANING_KEYS = [...ONLY_CLEANS, { key: 'prepare.cleanup', against: isTrue }]
-export const skips = {
+export const skipFlags = {
   prepareOnly: toggle('create the objects of the plan, and leave out all later stages', {
     planKeys: [...ONLY_CLEANS, { key: 'skip', against: (value) => /\bprepare\b/i.test(value) }],
   }),
   skipPrepare: toggle('use objects that an earlier run has created', { planKeys: [{ key: 'cleanup_run' }] }),
   noCleanup: toggle('keep the objects', { planKeys: CLEANING_KEYS }),
 }
+export const prepareOnlyExcludesSkipPrepare = {
+  given: ['prepareOnly'],
+  with: ['skipPrepare'],
+  error: '--prepare-only: cannot be combined with --skip-prepare',
+} as const
 /** A KEY=VALUE. Its printed form hides a private text. */
 const setting = printedAs(z.string(), (word) =>
   word.replace(/^([^=]*)=(.*)$/s, (_, key, value) => settingText(key, value)),
@@ -238,10 +180,13 @@ export const cleanupRun = optional(
   "only clean up: delete the plan's prepared objects and the objects that the run with this ID has put",
   { planKeys: [{ key: 'cleanup_run' }] },
 )
-/** The line that repeats `random@every` has a flag for each iteration. */
+
+// Faults on purpose
+
+/** It is high, because the printed line that repeats a run with `random@every` has a flag for each iteration. */
 const FAULTS_MAX = 1000
 const DAY_MS = 86_400_000
-const lasting = z
+const timedFault = z
   .string()
   .regex(/^[\w.-]{1,64}@.{1,256}=[^=]{1,32}$/, 'must be WHO@STAGE=TIME, such as leader@read=5s')
   .refine((flag) => {
@@ -259,24 +204,24 @@ export const faultFlags = (who: string) => ({
   ),
   slow: repeatable(
     'WHO@STAGE=TIME',
-    lasting,
+    timedFault,
     'like --kill, but the agent stays alive, and comes to the barrier TIME late',
     FAULTS_MAX,
   ),
   freeze: repeatable(
     'WHO@STAGE=TIME',
-    lasting,
+    timedFault,
     'like --kill, but the agent stands still for TIME, and then goes on',
     FAULTS_MAX,
   ),
   cut: repeatable(
     'WHO@STAGE=TIME',
-    lasting,
+    timedFault,
     'like --kill, but the agent runs on, and its messages from and to other agents are dropped for TIME',
     FAULTS_MAX,
   ),
 })
-export const killing = {
+export const faultAndRestartFlags = {
   ...faultFlags('WHO'),
   backAfter: optional(
     'TIME',
@@ -285,7 +230,7 @@ export const killing = {
   ),
 }
 /** Returns the rules that refuse each planned fault together with this flag: a command must watch the faults that it has asked for. */
-export const faultsRuleOut = <const Flag extends string>(flag: Flag) =>
+export const faultsExclude = <const Flag extends string>(flag: Flag) =>
   FAULT_KINDS.map((kind) => ({
     given: [kind],
     with: [flag],
@@ -293,13 +238,11 @@ export const faultsRuleOut = <const Flag extends string>(flag: Flag) =>
   }))
 export const killRules = [
   { given: ['backAfter'], without: ['kill'], error: '--back-after: only works together with --kill' },
-  ...faultsRuleOut('detach'),
+  ...faultsExclude('detach'),
 ] as const
-export const skipsPrepare = {
-  given: ['prepareOnly'],
-  with: ['skipPrepare'],
-  error: '--prepare-only: cannot be combined with --skip-prepare',
-} as const
+
+// Hosts, Slurm and Kubernetes
+
 const kubernetesName = z
   .string()
   .regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'must be lower-case letters, digits, dots and dashes')
@@ -390,7 +333,7 @@ export function hostRules<const K extends string>(sshFlags: readonly K[], attach
     { given: ssh, with: ['slurm', 'kubernetes'], error: chooseOneLauncher },
     { given: ['slurm'], with: ['kubernetes'], error: chooseOneLauncher },
     { given: ['slurm'], with: ['agents'], error: '--slurm: each node has one agent; use --nodes instead of --agents' },
-    servesDetached,
+    httpExcludesDetach,
     { given: ['nodes'], without: ['slurm'], error: '--nodes needs --slurm' },
     {
       given: [...volumes, 'namespace', 'image', 'runAs'],
@@ -405,7 +348,7 @@ export function hostRules<const K extends string>(sshFlags: readonly K[], attach
 }
 
 /** Declares the last flags of a command that makes its own plan: where its agents run, and what they get. */
-export const placing = (helpOnAgents: string) => ({
+export const placementFlags = (helpOnAgents: string) => ({
   set: setForRequests,
   ...hosts,
   port,
@@ -413,8 +356,10 @@ export const placing = (helpOnAgents: string) => ({
   secretFile,
   envFile,
   endpoint,
-  ...launching,
+  ...launchFlags,
 })
+
+// Notes in the help
 
 export const exitCodes =
   'Exit codes: 0 completed; 1 aborted or failed; 2 bad usage or plan; 3 quorum lost; 4 no peer found, or busy ' +

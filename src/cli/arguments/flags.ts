@@ -188,10 +188,7 @@ export function furtherOperands<T extends z.ZodType>(value: string, type: T, mar
   return own
 }
 
-/**
- * Declares a flag that also takes the command's extra operands as values, so that a shell pattern can follow it, as in
- * `--compare nightly/*`.
- */
+/** Declares a flag that also takes the command's extra operands, so that a shell pattern can follow it: `--compare nightly/*`. */
 export function flagWithOperands<T extends z.ZodType>(value: string, type: T, help: string) {
   const own = z.array(type).readonly().default([])
   aboutFlags.add(own, { value, help, takesOperands: true })
@@ -203,9 +200,7 @@ export function toggle(help: string, traits?: Traits) {
   return flag(null, z.boolean().default(false), help, traits)
 }
 
-/**
- * Declares a switch that `word` may follow as a third state, as in `--sync end`. It also takes true and false, as its key in plans does.
- */
+/** Declares a switch that `word` may follow as a third state, as in `--sync end`. It also takes true and false, as its key in plans does. */
 export function toggleOr<const Word extends string>(word: Word, help: string, traits?: Traits) {
   const own = z.union([z.boolean(), z.literal(word), z.stringbool()]).default(false)
   aboutFlags.add(own, { ...traits, value: null, help, words: [word, 'true', 'false'] })
@@ -283,10 +278,9 @@ export const speed = quantity(
 
 /** Returns the schema of a whole number from `least` to `most`. It refuses `100,200`, because the flags of `load` take that for a list. */
 export function count(most: number, least = 1) {
-  return quantity(
-    (text) => (/,[1-9]/.test(text) ? undefined : parseCount(text)),
-    'must be a whole number, without commas or a unit',
-  ).refine((value) => value >= least && value <= most, `must be between ${least} and ${most}`)
+  const parse = (text: string) => (/,[1-9]/.test(text) ? undefined : parseCount(text))
+  const whole = quantity(parse, 'must be a whole number, without commas or a unit')
+  return whole.refine((value) => value >= least && value <= most, `must be between ${least} and ${most}`)
 }
 
 /** Makes a `transform` of a schema fail with this message. */

@@ -1,24 +1,8 @@
 /** Declares `paceline load`: its flags and help, and the flags of other tools that mean the same. `Traits` in flags.ts explains the rows. */
 
 import { ACTIONS_MAX } from '../../work/timed-command.ts'
-import {
-  allow,
-  CLEANING_KEYS,
-  command,
-  envFile,
-  exitCodes,
-  hostRules,
-  hosts,
-  interfaces,
-  killing,
-  killRules,
-  launching,
-  lingerAlone,
-  port,
-  type Rule,
-  secretFile,
-  settings,
-} from './common-flags.ts'
+import { command, type Rule } from './command.ts'
+import * as common from './common-flags.ts'
 import {
   count,
   duration,
@@ -33,18 +17,7 @@ import {
   toggle,
   toggleOr,
 } from './flags.ts'
-import {
-  agentCounts,
-  blockSizes,
-  concurrencies,
-  depths,
-  endpoints,
-  objectCount,
-  phase,
-  rates,
-  shellText,
-  sizes,
-} from './load-values.ts'
+import * as values from './load-values.ts'
 import { neighbour } from './neighbour.ts'
 import { timedCommand } from './timed-command.ts'
 
@@ -57,10 +30,10 @@ const NEEDS_THIS_COMMAND = { flag: 'detach', advice: 'This command runs it, so i
 const options = {
   target: flag('TARGET', place),
   otherTargets: furtherOperands('TARGET...', place, '/'),
-  phases: repeatable('PHASE...', phase, ''),
+  phases: repeatable('PHASE...', values.phase, ''),
   size: sweepable(
     'SIZE,...',
-    sizes,
+    values.sizes,
     'size of each object or file (default: 1MiB, with the exceptions below), or of the region to use on a device',
     {
       group: 'Usual flags',
@@ -72,7 +45,7 @@ const options = {
   ),
   count: optional(
     'N',
-    objectCount,
+    values.objectCount,
     'total number of objects or files (default: 1000 times the number of agents, with the exceptions below). A put phase keeps creating objects until --duration ends; with --once, it stops after N',
     {
       group: 'Usual flags',
@@ -83,7 +56,7 @@ const options = {
   ),
   blockSize: sweepable(
     'SIZE,...',
-    blockSizes,
+    values.blockSizes,
     'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call. 4k:70,64k:30 mixes sizes by their share of the operations, and read=4k,write=64k by direction',
     {
       group: 'Usual flags',
@@ -95,7 +68,7 @@ const options = {
   ),
   concurrency: sweepable(
     'N,...',
-    concurrencies,
+    values.concurrencies,
     'total queue depth of each agent, equal to --jobs times --depth (default: 16)',
     {
       group: 'Usual flags',
@@ -107,7 +80,7 @@ const options = {
   ),
   jobs: sweepable(
     'N,...',
-    depths,
+    values.depths,
     "jobs per agent for block I/O, like fio's numjobs (default: one per file with direct I/O; buffered I/O isn't divided into jobs). With --jobs but no --count, each job gets its own file, of 1GiB by default",
     {
       group: 'Usual flags',
@@ -118,7 +91,7 @@ const options = {
   ),
   depth: sweepable(
     'N,...',
-    depths,
+    values.depths,
     "queue depth of each job for block I/O, like fio's iodepth (default with --jobs: 1)",
     {
       group: 'Usual flags',
@@ -161,7 +134,7 @@ const options = {
   ),
   ioRate: sweepable(
     'RATE,...',
-    rates,
+    values.rates,
     'rate limit per agent, such as 500 (operations per second) or 200MiB/s; operations are evenly spaced (default: no limit)',
     {
       group: 'More about the load',
@@ -186,7 +159,7 @@ const options = {
   ),
   beforeEach: optional(
     'TEXT',
-    shellText,
+    values.shellText,
     'run this shell command on this machine before each measured step and repeat, such as a script that drops caches on the servers. If it fails, the run ends',
     {
       decides: 'measurement',
@@ -258,7 +231,7 @@ const options = {
   ),
   noCleanup: toggle('keep the data, and print the commands that reread it and delete it', {
     group: 'More about the load',
-    planKeys: CLEANING_KEYS.map((one) => ({ ...one, isSettable: true })),
+    planKeys: common.CLEANING_KEYS.map((one) => ({ ...one, isSettable: true })),
   }),
   notShared: toggle('the target is separate storage on each host, such as a local disk', {
     otherNames: ['--nosvcshare'],
@@ -268,17 +241,17 @@ const options = {
     group: 'More about the load',
     otherNames: ['--dry-run', '--dryrun'],
   }),
-  set: settings(
+  set: common.settings(
     'set any other key of a plan, such as create_bucket=true, part_size=8MiB, checksum=md5, folder=per_lane or expect.p99_below=5ms; may be repeated',
   ),
-  allow: allow(
+  allow: common.allow(
     'permit writes to a raw device (destroying its data), or to --existing files; repeat it for each target',
   ),
-  ...hosts,
-  port,
+  ...common.hosts,
+  port: common.port,
   agents: sweepable(
     'N,...',
-    agentCounts,
+    values.agentCounts,
     'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes). With --hosts, the first N hosts run the load (default: all). With --slurm, it takes the place of --nodes',
     {
       group: 'Other hosts',
@@ -286,16 +259,16 @@ const options = {
       sweep: { rank: 3, prefix: 'agents' },
     },
   ),
-  secretFile,
-  envFile,
+  secretFile: common.secretFile,
+  envFile: common.envFile,
   endpoint: optional(
     'URL,...',
-    endpoints,
+    values.endpoints,
     'server of object storage, or several S3 gateways as in http://gw[1-4]:9000 (default: from the environment and ~/.aws)',
   ),
-  interfaces: interfaces({ decides: 'measurement' }),
-  ...killing,
-  ...launching,
+  interfaces: common.interfaces({ decides: 'measurement' }),
+  ...common.faultAndRestartFlags,
+  ...common.launchFlags,
 }
 
 /** The key of a flag whose list is a sweep. */
@@ -305,10 +278,10 @@ export const load = command({
   name: 'load',
   summary: 'run a load given on the command line, on a folder, a bucket or a raw device',
   options,
-  rules: [lingerAlone, ...killRules],
+  rules: [common.lingerNeedsHttp, ...common.killRules],
   lastRules: [
     // Here, --agents also chooses among hosts.
-    ...hostRules([]).filter((rule: Rule) => !rule.with?.includes('agents')),
+    ...common.hostRules([]).filter((rule: Rule) => !rule.with?.includes('agents')),
     { given: ['nodes'], with: ['agents'], error: '--nodes: --agents also sets the number of nodes. Leave one out' },
   ],
   intro: [
@@ -321,7 +294,7 @@ export const load = command({
     'A phase uses the data that an earlier phase wrote. Missing data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. Several targets must be of one kind, and flags such as --count apply to each.',
     'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile in ~/.aws, or --vm-identity. Other hosts do not get your environment: give them these variables with --env-file.',
     'On a raw device, a load with only read phases never writes. By default, a read-only or write-only load uses the whole device. A load that both reads and writes uses the first 1GiB, unless you give --size or --existing.',
-    exitCodes,
+    common.exitCodes,
   ],
 })
 

@@ -83,7 +83,9 @@ function listOf<T>(
   const list = path.transform((text, context): readonly T[] => {
     const values: T[] = []
     for (const part of text.split(',').map((one) => one.trim())) {
-      if (/^0\d/.test(part))
+      // Such as the 000 of 1,000.
+      const isGroupOfDigits = /^0\d/.test(part)
+      if (isGroupOfDigits)
         return refuse(context, `commas make a list here, so write numbers without them: got "${text}"`)
 
       const value = read(part)

@@ -52,10 +52,7 @@ export function parseCommandLine(argv: readonly string[], env: Environment): Com
   return readCommand(spec, rest, env)
 }
 
-/**
- * Returns notes on the flag values that have two likely readings, such as 1,500. The line must be one that `parseCommandLine` accepts as a
- * command.
- */
+/** Returns notes on flag values with two likely readings, such as 1,500. `parseCommandLine` must accept the line as a command. */
 export function notesOnValues([name, ...rest]: readonly string[], env: Environment): string[] {
   const spec = COMMANDS.find((command) => command.name === name)
   if (spec === undefined) return []
@@ -136,6 +133,7 @@ function shownName({ flags, operands }: CommandSpec, key: unknown): string | und
 
 /** Sorts the words into operands and flags, and adds the flags that the environment gives. Throws for unknown and missing ones. */
 function valuesOf(spec: CommandSpec, typed: readonly string[], env: Environment): Values {
+  // `operand` is the command's first operand.
   const { flags, operand } = spec
   const args = withWordsJoined(spec, typed)
   const options: Record<string, { type: 'string' | 'boolean' }> = {}
@@ -168,7 +166,7 @@ function valuesOf(spec: CommandSpec, typed: readonly string[], env: Environment)
   return values
 }
 
-/** `collector`: the given flag that takes surplus operands, such as `--compare`. */
+/** Gives a word to the next operand. If all have values, the first one passes its value on to `collector`: `--compare a b c` gets a and b. */
 function addOperand(values: Values, word: string, spec: CommandSpec, collector: FlagSpec | undefined): void {
   const { name, operand, operands } = spec
   if (operand === null) throw usageError(`paceline ${name} takes no operand: got "${word}"`)
@@ -197,7 +195,7 @@ function append(values: Values, key: string, word: string): void {
   else values[key] = [word]
 }
 
-/** Returns the operand that takes this word; undefined if all have their values. */
+/** Returns the operand that takes this word, if any. One with a `mark` needs that character, and no later operand with a value. */
 function operandFor(word: string, { operands }: CommandSpec, values: Values): FlagSpec | undefined {
   return operands.find(({ key, repeatable, mark }, at) => {
     if (mark === undefined) return repeatable || values[key] === undefined
@@ -238,12 +236,13 @@ function unknownFlag(
   const advice = (spec.name === 'load' ? adviceOnOtherFlag(raw) : undefined) ?? adviceOnOwnFlag(spec, raw)
   if (advice !== undefined) return usageError(`${fault}: ${advice}`)
 
+  // The flag may be a key of a plan, as `--duration 5s` for `--set duration=5s`. Its value follows the "=", or is the next word.
   const next = value !== undefined || argv[index + 1]?.startsWith('--') ? undefined : argv[index + 1]
   const guesses = settingsOfFlag(spec, raw, value ?? next)
     .filter(({ takesValue }) => takesValue || value === undefined)
     .map((setting) => {
-      const replaced = setting.takesValue && next !== undefined ? 2 : 1
-      return { setting, argv: [spec.name, ...argv.toSpliced(index, replaced, '--set', setting.word)] }
+      const wordsOfFlag = setting.takesValue && next !== undefined ? 2 : 1
+      return { setting, argv: [spec.name, ...argv.toSpliced(index, wordsOfFlag, '--set', setting.word)] }
     })
   if (guesses.length > 0) return new UnknownKeyFlag(fault, help, guesses)
 

@@ -2,7 +2,8 @@
 
 import { z } from 'zod'
 import { PROMISES } from '../../work/kinds/table.ts'
-import { allow, command, exitCodes, hostRules, interfaces, lingerAlone, placing } from './common-flags.ts'
+import { command } from './command.ts'
+import { allow, exitCodes, hostRules, interfaces, lingerNeedsHttp, placementFlags } from './common-flags.ts'
 import { count, duration, flag, optional, path, place, repeatable, size, toggle } from './flags.ts'
 
 const runTime = duration.refine((ms) => ms >= 1000 && ms <= 86_400_000, 'must be between 1s and 24h')
@@ -54,9 +55,9 @@ export const profile = command({
     buffered: toggle('use buffered I/O, as with file://. Writes are synced, and the cache is dropped before reads'),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
     interfaces: interfaces(),
-    ...placing('number of local agents (default: 1) or pods (default: 3)'),
+    ...placementFlags('number of local agents (default: 1) or pods (default: 3)'),
   },
-  rules: [lingerAlone, ...hostRules([])],
+  rules: [lingerNeedsHttp, ...hostRules([])],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. The profile works in a new subfolder, and removes it, also after Ctrl-C.',
     'TARGET may also be a raw device such as /dev/sdb. Without --allow, this command only reads the device. With --size, only the start of the device is used.',
@@ -86,10 +87,10 @@ export const check = command({
     oneMount: toggle(
       "check one mount of a network or FUSE file system on one host, although that can't show what is safe between hosts",
     ),
-    ...placing('number of local agents or pods (default: 3)'),
+    ...placementFlags('number of local agents or pods (default: 3)'),
   },
   rules: [
-    lingerAlone,
+    lingerNeedsHttp,
     { given: ['oneMount'], with: ['other'], error: '--one-mount contradicts a second TARGET. Leave one out' },
     ...hostRules([]),
   ],
@@ -123,9 +124,9 @@ export const diagnose = command({
     ),
     concurrency: flag('N', count(1024).prefault('16'), 'queue depth of each agent (default: 16)'),
     interfaces: interfaces(),
-    ...placing('number of local agents or pods (default: 3)'),
+    ...placementFlags('number of local agents or pods (default: 3)'),
   },
-  rules: [lingerAlone, ...hostRules([])],
+  rules: [lingerNeedsHttp, ...hostRules([])],
   notes: [
     'TARGET is a folder, or a URI such as s3://gateway1:9000/bucket. Further targets are other mounts or gateways of the same storage.',
     'The diagnosis works in a new subfolder, and removes it, also after Ctrl-C. A diagnosis takes a little over a minute for three hosts and three targets.',

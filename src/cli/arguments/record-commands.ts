@@ -3,7 +3,8 @@
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { parseWindow } from '../../shared/time-window.ts'
-import { command, file, hostRules, json, lingerAlone, placing } from './common-flags.ts'
+import { command } from './command.ts'
+import { file, hostRules, json, lingerNeedsHttp, placementFlags } from './common-flags.ts'
 import { flag, flagWithOperands, optional, path, place, refuse, repeatable, share, toggle } from './flags.ts'
 
 /** The folder of the plans that `--for` knows by name. */
@@ -32,7 +33,7 @@ export const accept = command({
     ),
     list: toggle('show the requirements that come with Paceline, each with its source'),
     junit,
-    ...placing("number of local agents or pods (default: the number in each requirement's plan, or 3)"),
+    ...placementFlags("number of local agents or pods (default: the number in each requirement's plan, or 3)"),
   },
   rules: [
     { given: ['list'], with: ['target', 'for', 'junit'], error: '--list: takes no TARGET, --for or --junit' },
@@ -42,7 +43,7 @@ export const accept = command({
       given: ['detach'],
       error: '--detach: accept must wait for its runs. Join detached runs with "paceline report --record"',
     },
-    lingerAlone,
+    lingerNeedsHttp,
     ...hostRules([]),
   ],
   notes: [

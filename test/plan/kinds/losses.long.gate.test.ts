@@ -55,7 +55,9 @@ async function run(
     let results: StageResult[] = []
     for (const { position } of plan.stages) {
       const options = { startAt: 0, signal: new AbortController().signal }
-      results = await Promise.all(runtimes.map(async (runtime) => (await runtime.arm(position, members)).run(options)))
+      results = await Promise.all(
+        runtimes.map(async (runtime) => (await runtime.armer.arm(position, members)).run(options)),
+      )
       if (results.some(({ status }) => status === 'failed')) break
     }
     return results

@@ -34,7 +34,7 @@ async function firstStage(yaml: string, own = yaml, allow: readonly string[] = [
     versionOf: () => undefined,
   })
   try {
-    return await (await runtime.arm(1, [member])).run({ startAt: 0, signal: new AbortController().signal })
+    return await (await runtime.armer.arm(1, [member])).run({ startAt: 0, signal: new AbortController().signal })
   } finally {
     await runtime.close()
   }
