@@ -1,6 +1,7 @@
 /** The tables of a run. Their columns come from the metrics that the rows have. Pure. */
 
 import {
+  describeValue,
   type EventLoad,
   type Figures,
   hasTooFew,
@@ -65,7 +66,7 @@ interface Source {
   readonly counts: readonly Pick<Figures, 'count' | 'errors' | 'unanswered'>[]
   /** Whether the row has listings that succeeded. */
   readonly hasListings?: boolean
-  value(metric: string): number | null | undefined
+  reading(metric: string): Pick<Reading, 'value' | 'atLeast'> | undefined
 }
 
 /** A column, with the function that makes its cell for each row. */
@@ -149,20 +150,20 @@ function sourcesOf(of: ResultRow): Source[] {
     op,
     hasListings: listsNames(op) && counts.some(({ count }) => count > 0),
     counts,
-    value: (name: string) => readingIn(metrics, name, op)?.value,
+    reading: (name: string) => readingIn(metrics, name, op),
   }))
   const loads = each.filter(({ op }) => countsInTotals(op))
   const together = {
     op: 'all',
     counts: loads.flatMap(({ counts }) => counts),
-    value: (name: string) => readingIn(metrics, name)?.value,
+    reading: (name: string) => readingIn(metrics, name),
   }
   const [first, ...others] = loads.length > 1 ? [together, ...each] : each
   if (first === undefined) return []
   // Values of the stage as a whole stand in its first row.
   const top = {
     ...first,
-    value: (name: string) => first.value(name) ?? metrics.find((one) => one.name === name && one.op === null)?.value,
+    reading: (name: string) => first.reading(name) ?? metrics.find((one) => one.name === name && one.op === null),
   }
   const rest = of.isBrief === true ? [] : [...others, ...namedParts(stages)]
   return [top, ...rest].map((source, at) => ({ ...source, of, isFirst: at === 0 }))
@@ -172,7 +173,7 @@ function sourcesOf(of: ResultRow): Source[] {
  * Returns the rows for the sections of a fio job, for workload entries with a name, and for loads with other entries. Of several iterations, `max` is the highest, and
  * the rest the median.
  */
-function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'counts' | 'value'>[] {
+function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'counts' | 'reading'>[] {
   const countOf = (ops: readonly Figures[]): number => sum(ops, ({ count }) => count)
   const all = stages.flatMap(({ jobs, loads = [], ops }) => {
     // A part that did all the work would repeat the rows above.
@@ -192,10 +193,10 @@ function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'count
   return [...Map.groupBy(all, ({ op }) => op)].map(([op, counts]) => ({
     op,
     counts,
-    value: (name) => {
+    reading: (name) => {
       const values = counts.flatMap((figures) => metricOf(name)?.ofOp?.(figures) ?? [])
-      if (values.length === 0) return null
-      return metricOf(name)?.takesWorst ? Math.max(...values) : medianOf(values)
+      if (values.length === 0) return undefined
+      return { value: metricOf(name)?.takesWorst ? Math.max(...values) : medianOf(values) }
     },
   }))
 }
@@ -211,10 +212,15 @@ function once(column: Column, textOf: (of: ResultRow) => string | undefined): Ma
  */
 function metricColumn(name: string, spare: number | undefined, stored: Unit = 'count'): Made {
   const { title = name, unit = stored, countIn } = metricOf(name) ?? {}
-  const cell = ({ of, value, counts, hasListings }: Source): Cell => {
+  const cell = ({ of, reading, counts, hasListings }: Source): Cell => {
     const times = countIn === undefined ? counts : of.stages.map((stage) => ({ count: countIn(stage) }))
     if (!of.isJudged && hasTooFew(name, times)) return NONE
-    return hasListings && LISTING_METRICS.includes(name) && value(name) == null ? UNKNOWN : valueCell(value(name), unit)
+
+    const { value, atLeast } = reading(name) ?? {}
+    if (value === undefined) return hasListings && LISTING_METRICS.includes(name) ? UNKNOWN : NONE
+    return atLeast === undefined
+      ? valueCell(value, unit)
+      : { text: describeValue({ name, value, atLeast, unit }), value }
   }
   return { title, unit, spare, cell }
 }

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { describePauses } from '../../../src/criteria/findings.ts'
 import { describeValue } from '../../../src/criteria/mod.ts'
+import { resultsTable } from '../../../src/report/tables.ts'
 import { standingCauses } from '../../../src/results/resume/standing.ts'
 import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import type { StageResult } from '../../../src/work/types.ts'
@@ -46,6 +47,10 @@ it.each([
   const check = summary.checks.find(({ name }) => name.endsWith('pause_below'))
   expect([summary.verdict, check?.causes[0]?.code]).toEqual([verdict, code])
   expect(check?.text).toContain(': 4 to 10.2 s')
+
+  const [stages, metrics = []] = [summary.stages, summary.stages[0]?.metrics]
+  const [row] = resultsTable('', [], [{ labels: [], stages, metrics }], ['pause']).rows
+  expect(row?.cells.map(({ text }) => text)).toContain('4 to 10.2 s')
   expect(describePauses(summary.stages)).toBe('Longest pause 4 to 10.2 s')
 
   const reading = summary.answers[0]?.points[0]?.metrics.find(({ name }) => name === 'pause')
