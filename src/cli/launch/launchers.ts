@@ -1,6 +1,7 @@
 /** Chooses the way in which `paceline run` gets its peers: over SSH, from Slurm, from Kubernetes, or on this machine. */
 
 import { PacelineError, withLines } from '../../shared/errors.ts'
+import { EXIT_UNAVAILABLE } from '../../shared/exit-codes.ts'
 import { untilAborted } from '../../shared/system/at-most.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { Launch } from '../session/ending.ts'
@@ -75,5 +76,8 @@ export async function launcherOfRun(command: Choice, runId: string, site: Site |
 
   const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes. For a run on this machine, give its result folder to "paceline report"`
   const { nameSaved } = await import('./remote/name-runs.ts')
-  throw withLines(new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 }), nameSaved(await loadOpenRuns()))
+  throw withLines(
+    new PacelineError('RUN_UNKNOWN', text, { exitCode: EXIT_UNAVAILABLE }),
+    nameSaved(await loadOpenRuns()),
+  )
 }

@@ -5,6 +5,7 @@ import type { NodeDocument } from '../../agent/control/client-protocol.ts'
 import { someOf } from '../../barrier/mod.ts'
 import { type Plan, parsePlan } from '../../plan/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_UNAVAILABLE } from '../../shared/exit-codes.ts'
 
 const ANSWER_TIMEOUT_MS = 5000
 
@@ -30,13 +31,13 @@ export async function findPlan(mesh: AskedMesh, runId: string): Promise<FoundPla
   const silent = rows.filter(({ status, gone }) => status === null && !gone).map(({ name }) => name)
   if (silent.length > 0) {
     const reason = `${someOf(silent)} didn't answer, and no other peer of run "${runId}" knows of a plan. Try again later`
-    throw new PacelineError('NO_PLAN', reason, { exitCode: 4 })
+    throw new PacelineError('NO_PLAN', reason, { exitCode: EXIT_UNAVAILABLE })
   }
   throw new PacelineError(
     'NO_PLAN',
     `No peer of run "${runId}" knows of a plan. Peers keep their last two plans until they end; each also has its results in ` +
       'the folder of its own --out',
-    { exitCode: 4 },
+    { exitCode: EXIT_UNAVAILABLE },
   )
 }
 

@@ -4,6 +4,7 @@ import { someOf } from '../../barrier/mod.ts'
 import { shortAddress } from '../../mesh/host-port.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_UNAVAILABLE } from '../../shared/exit-codes.ts'
 import type { ClientFlags } from '../arguments/command-table.ts'
 
 type Refused = Extract<MeshEvent, { type: 'refused' }>
@@ -18,7 +19,7 @@ export interface Search extends Omit<ClientFlags, 'secretFile'> {
 }
 
 export function noPeerError(search: Search): PacelineError {
-  return new PacelineError('NO_PEER', describeSearch(search), { exitCode: 4 })
+  return new PacelineError('NO_PEER', describeSearch(search), { exitCode: EXIT_UNAVAILABLE })
 }
 
 /** Returns the message for a search that found no peer of the run, with the likely cause and a remedy for each address. Pure. */

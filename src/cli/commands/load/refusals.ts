@@ -151,7 +151,7 @@ function* ofDataSet(line: LoadLine, { kind }: Site): Iterable<Fault> {
   if (data === null) return
 
   if (kind === 'device') {
-    const why = 'A raw device has no folder for --data. With --existing, a line uses it is, and fills nothing'
+    const why = 'A raw device has no folder for --data. With --existing, a line uses it as it is, and fills nothing'
     yield { why, cure: { data: null, deleteData: false, existing: !deleteData && phases.length > 0 } }
   }
   if (kind === 'files' && kubernetes && claim === null) {

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../../shared/errors.ts'
+import { EXIT_UNAVAILABLE } from '../../../shared/exit-codes.ts'
 import { listed, plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { HostError } from '../../../shared/system/host-error.ts'
@@ -91,11 +92,11 @@ export class KubernetesLauncher implements Launcher {
     const agents = names.length
     if (former.length > this.#stranded.length || agents === 0) {
       const text = `Run "${runId}" still has pods. Fetch its results with "${attachCommand(runId, this.flagsFor())}", or choose another --run-id`
-      throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: 4 })
+      throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: EXIT_UNAVAILABLE })
     }
     if (hasOwnClaims(pods) && (await this.#ownClaims()).length > 0) {
       const text = `Run "${runId}" still has volumes. Delete them with "${this.#kubectl.commandLine(['delete', 'pvc', this.#selector])}", or choose another --run-id`
-      throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: 4 })
+      throw new PacelineError('KUBERNETES_FAILED', text, { exitCode: EXIT_UNAVAILABLE })
     }
 
     const isOnOneNode = volume !== null && 'claim' in volume && (await this.#needsOneNode(volume.claim, agents))

@@ -9,6 +9,7 @@ import { isDecided } from '../../../agent/control/plan-ends.ts'
 import { witnessesOf } from '../../../agent/editions/witnesses.ts'
 import { agentFolder, newFolder, readDecisions } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
+import { EXIT_UNAVAILABLE } from '../../../shared/exit-codes.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Outcome } from '../../session/outcome.ts'
@@ -56,7 +57,7 @@ export async function collectResults(
   const [first] = written
   if (first === undefined) {
     const what = `The peers of run "${runId}" never started a plan: see ${answering[0]?.at.folder} on their hosts`
-    throw new PacelineError('NO_PLAN', what, { exitCode: 4 })
+    throw new PacelineError('NO_PLAN', what, { exitCode: EXIT_UNAVAILABLE })
   }
 
   const best = await withEarlier(first, out)
@@ -100,12 +101,12 @@ export function nothingFound(
   if (silent.length === 0) return nothingLeft(runId, targets)
 
   const text = `No answer from ${nameHosts(silent)}, so run "${runId}" may still be there. Nothing was removed. Try "${again}" later`
-  return new PacelineError('NO_PEER', text, { exitCode: 4 })
+  return new PacelineError('NO_PEER', text, { exitCode: EXIT_UNAVAILABLE })
 }
 
 function nothingLeft(runId: string, targets: readonly string[]): PacelineError {
   const text = `Run "${runId}" has left nothing on ${nameHosts(targets) || 'any host'}`
-  return new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
+  return new PacelineError('RUN_UNKNOWN', text, { exitCode: EXIT_UNAVAILABLE })
 }
 
 /** Fetches the folder of the best peer, and the reports that only the others have. */

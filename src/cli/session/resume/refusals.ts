@@ -4,6 +4,7 @@ import type { RunSummary } from '../../../criteria/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import type { Plan } from '../../../plan/mod.ts'
 import { inputError, PacelineError } from '../../../shared/errors.ts'
+import { EXIT_UNAVAILABLE } from '../../../shared/exit-codes.ts'
 import type { IoErrorCode } from '../../../shared/io-errors.ts'
 import { shellWord } from '../../../shared/width.ts'
 import { damagesOf, interruptedIn } from './restoring.ts'
@@ -25,7 +26,7 @@ export function stillRunning(
 ): PacelineError {
   const advice = `Wait for its end, or stop it with "${abort}"`
   return new PacelineError('STILL_RUNNING', `Cannot resume ${dir}: the run is still running (${sign}). ${advice}`, {
-    exitCode: 4,
+    exitCode: EXIT_UNAVAILABLE,
   })
 }
 
