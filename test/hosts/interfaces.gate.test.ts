@@ -9,7 +9,7 @@ it.skipIf(whyNoNamespaces() !== null)(
   { timeout: 120_000 },
   async () => {
     await using site = await twoCards()
-    const line = `load s3://bucket/dir/ get --size 64k --count 8 --concurrency 20 --duration 3s ${BOTH}`
+    const line = `load s3://bucket/dir/ get --size 64k --count 8 --concurrency 20 --duration 7s ${BOTH}`
 
     const { printed } = await site.takeAdvice(line)
     expect(printed).toContain('Requests from eth1 (10.77.0.101) to 10.77.0.254 would leave through eth0')

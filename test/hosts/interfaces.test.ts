@@ -150,7 +150,7 @@ describe.skipIf(whyNoNamespaces() !== null)('two network cards', { timeout: 180_
     const plan = `target: s3://bucket/dir/
 interfaces: [eth7]
 concurrency: 20
-duration: 3s
+duration: 7s
 distributed: { agents: [{ id: h1, interfaces: [eth0, eth1] }, { id: h2, interfaces: [eth1, eth0] }] }
 stages:
   - { name: fill, type: prepare, ensure_objects: [{ base_uri: d/, count: 8, size: 64KiB }] }

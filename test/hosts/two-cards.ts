@@ -17,10 +17,10 @@ import { PORTS } from './two-cards-bucket.ts'
 export const MBIT = 20
 export const BOTH = '--interfaces eth0,eth1'
 /**
- * Each phase is long enough for a finding about links. Each card has 270 ms of work queued, so it stays full while a starved process waits
+ * A phase is long enough that a slow start hardly counts. Each card has 270 ms of work queued, so it stays full while a process waits
  * for a CPU. Nothing is read back, so that all traffic is that of the phases.
  */
-export const LOAD = 'load s3://bucket/dir/ put get --size 64k --concurrency 20 --duration 3s --set check_puts=false'
+export const LOAD = 'load s3://bucket/dir/ put get --size 64k --concurrency 20 --duration 7s --set check_puts=false'
 
 export interface Ran {
   readonly code: number | null
@@ -63,7 +63,7 @@ export async function twoCards(clients = 1, family: Family = 'ipv4') {
   const cluster = stack.use(await Cluster.create())
   const { hub } = net
   const narrow = (device: string): string =>
-    `tc qdisc add dev ${device} root tbf rate ${MBIT}mbit burst 16kb latency 400ms`
+    `tc qdisc add dev ${device} root tbf rate ${MBIT}mbit burst 64kb latency 400ms`
 
   // BBR paces short transfers below the speed of a narrow link. Reno is allowed in every namespace.
   for (const host of [hub, ...net.hosts]) shell(host, 'sysctl -w net.ipv4.tcp_congestion_control=reno')
