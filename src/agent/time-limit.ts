@@ -1,6 +1,7 @@
 /** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others or for a lease. */
 
-import { type Lease, now, Scope, sleep } from '../io/mod.ts'
+import { type Lease, now, sleep } from '../io/mod.ts'
+import { Scope } from '../shared/system/scope.ts'
 import type { ArmedStage } from '../work/types.ts'
 
 /**

@@ -3,8 +3,11 @@
  *
  * This file orders the calls of the agent. Read on in perform-stage.ts, which has the whole life of one stage, and then in arm-stage.ts.
  *
- * Arming goes through this chain: the agent calls `arm`, which starts `performStage` and holds it before its start. `performStage` calls
- * `stage.arm`, and again if the first arming is outdated. That queues `#armKind`, which drops the stage armed before and calls `armStage`.
+ * A stage is armed in three steps:
+ *
+ * 1. The agent calls `arm`. That starts `performStage`, and holds it at its gate.
+ * 2. `performStage` calls back `stage.arm`. It does so again if the reports of the other agents outdate that arming.
+ * 3. Each such call queues `#armKind`, which drops the stage that was armed before, and calls `armStage`.
  */
 
 import { IoError } from '../shared/io-errors.ts'
@@ -50,9 +53,9 @@ class PlanEngine implements Engine {
   readonly #closing = new AbortController()
   /** Only in a resumed plan. */
   #restorer: Restorer | undefined
-  /** The kind's part of the stage that was armed last. */
+  /** The stage that was armed last. It holds the lanes until it has run or is dropped. */
   #lastArmed: HeldStage | undefined
-  /** Whether the latest stage has ended well. A stage that is running, failed or was stopped hasn't. */
+  /** Whether the latest stage has ended, and neither failed nor was stopped. `close` then waits longer to remove the locks. */
   #hasEndedWell = false
   /** The outcome of `checkAllowed`. If it rejects, every stage fails. */
   #allowed: Promise<void> = Promise.resolve()
@@ -120,13 +123,14 @@ class PlanEngine implements Engine {
       // A step may have been armed before it was left out.
       await this.#lastArmed?.drop()
       const counted = await withLastCount({ work, context, result }, runtime.options.stages, runtime, signal)
+      // Another run may have caused the faults. The look at the locks updates `wasExposed`.
       if (counted !== result && hasFaultyPuts(counted)) await runtime.locks.findUnheld()
       return runtime.locks.wasExposed ? { ...counted, wasExposed: true } : counted
     })
   }
 
   recall(stages: readonly PastStage[]): void {
-    // Only for a stage that is armed from now on.
+    // It is queued, so it only affects stages that are armed from now on.
     void this.#enqueue(async () => this.#past.add(stages))
   }
 
@@ -138,7 +142,7 @@ class PlanEngine implements Engine {
     const restorer = new Restorer(this.#runtime, resumption, context)
     this.#restorer = restorer
     const steps = await this.#enqueue(() => restorer.check(this.#past, signal))
-    return steps.map((step) => (own) => this.#enqueue(() => step(own)))
+    return steps.map((step) => (stepSignal) => this.#enqueue(() => step(stepSignal)))
   }
 
   async loadAfterMs(work: StageWork, context: StageContext): Promise<number> {
@@ -149,21 +153,21 @@ class PlanEngine implements Engine {
     return runner.loadAfterMs(work, context, this.#runtime)
   }
 
-  async close(onRelease?: (left: Promise<readonly LeftFiles[]>) => void): Promise<void> {
+  async close(onRelease?: (leftFiles: Promise<readonly LeftFiles[]>) => void): Promise<void> {
     const { states, pool, locks, opLog, devices } = this.#runtime
     this.#closing.abort()
     await this.#lastArmed?.drop()
     for (const state of states.values()) await state.close?.()
     await pool.close()
-    // Without lanes, the stage that is being armed fails soon.
+    // A stage may still be arming. Without lanes it ends soon, and must then be dropped too.
     await this.#queue
     await this.#lastArmed?.drop()
 
     devices.releaseBefore(Number.POSITIVE_INFINITY)
-    const left = locks.close(this.#hasEndedWell)
-    onRelease?.(left)
-    await left
-    const unlogged = (await opLog?.close()) ?? null
-    if (unlogged !== null) throw new IoError('FAILED', describeAgentCause(unlogged))
+    const leftFiles = locks.close(this.#hasEndedWell)
+    onRelease?.(leftFiles)
+    await leftFiles
+    const logFault = (await opLog?.close()) ?? null
+    if (logFault !== null) throw new IoError('FAILED', describeAgentCause(logFault))
   }
 }

@@ -15,7 +15,7 @@ import { untilAnswering } from './system/answering.ts'
 import { failedNow, idle, runStage } from './system/begin.ts'
 import { now, sleep } from './system/clock.ts'
 
-/** A host that has restarted may mount its volumes after it has started the agent, ms. */
+/** How long a stage waits for a missing mount, ms. A host that has restarted may mount its volumes after it has started the agent. */
 export const MOUNT_WAIT_MS = 30_000
 const MOUNT_LOOK_MS = 200
 
@@ -30,14 +30,16 @@ export interface EngineStage {
   recall(past: PastStage): void
 }
 
+/** Arms a stage, waits at its gate, and runs it. `Arming` describes the four states in which the arming can end. */
 export async function performStage(stage: EngineStage, gate: Gate): Promise<StageResult> {
   const { context, runtime } = stage
   let armed = await stage.arm(context)
 
-  const arming = await gate.released()
+  const release = await gate.released()
   // Arming may wait for a mount, but a cancelled stage must end at once.
-  if (!arming.signal.aborted && isOutdated(armed, stage)) armed = await unlessAborted(arming.signal, stage.arm(context))
-  if (arming.onLocked !== undefined) runtime.locks.onWait = arming.onLocked
+  if (!release.signal.aborted && isOutdated(armed, stage))
+    armed = await unlessAborted(release.signal, stage.arm(context))
+  if (release.onLocked !== undefined) runtime.locks.onWait = release.onLocked
 
   if (armed.state === 'refused')
     return await onClockOf(context, async () => failedNow(armed.error))(await gate.giveUp())
@@ -50,9 +52,10 @@ export async function performStage(stage: EngineStage, gate: Gate): Promise<Stag
     return await onClockOf(context, idle)(options)
   }
 
-  // An empty mount point must not be listed.
-  const canRun = lacksMount(armed) || (await armed.kind.finishArming(arming))
+  // If a mount has gone since, the arming isn't finished, because that would list the empty mount point. The stage waits for it below.
+  const canRun = lacksMount(armed) || (await armed.kind.finishArming(release))
   const options = await (canRun ? gate.start() : gate.giveUp())
+  // Another stage has been armed since. The run only returns that failure.
   if (armed.kind.isDropped()) return await armed.kind.run(options)
 
   runtime.knownMounts.tell(context, runtime.closing)
@@ -134,9 +137,12 @@ async function completeResult(
   const { locks, markers, inventory, variants, knownMounts } = runtime
   const isMountDead = result.code === 'LANE_LOST'
 
-  const mayLook = usesObjects(armed) && locks.haveFirstKeeper && !isMountDead && !signal.aborted
-  const seesLocks = mayLook && (await markers.findLocks(context))
+  // An agent that finds the first agent's locks has proved that they share a storage.
+  const mayLookForLocks = usesObjects(armed) && locks.haveFirstKeeper && !isMountDead && !signal.aborted
+  const seesLocks = mayLookForLocks && (await markers.findLocks(context))
   const mayTry = result.status === 'ok' && !signal.aborted
+
+  // Missing or changed objects may be the work of another run, if this plan's lock has gone.
   const hasBadReads = armed.effects.loads !== undefined && result.failures.some(isMissingOrChanged)
   const unheld = (hasBadReads || hasFaultyPuts(result)) && !isMountDead ? await locks.findUnheld() : undefined
   const notHeld = hasBadReads && unheld !== undefined ? causeOf('OBJECTS_NOT_HELD', { folder: unheld }) : null

@@ -1,4 +1,4 @@
-/** Gives the interrupted stage of a resumed plan the objects that it first had. It uses the lanes of cleanups and prepares, and keeps no figure. */
+/** Restores the objects that the interrupted stage of a resumed plan first had: deletes its puts, and prepares damaged objects again. */
 
 import { IoError, isIoErrorCode, messageOf } from '../shared/io-errors.ts'
 import { kindOf } from '../shared/schemes.ts'
@@ -33,16 +33,13 @@ import { longWork, untilAnswering } from './system/answering.ts'
 import { now, sleep } from './system/clock.ts'
 import { isAllowed } from './system/containment.ts'
 
-/**
- * Restores the objects that the interrupted stage of a resumed plan first had: it deletes that stage's puts, and prepares again what the
- * stage may have damaged.
- */
 export class Restorer {
   readonly #runtime: PlanRuntime
   readonly #resumption: Resumption
-  /** Of the first stage that is left. */
-  readonly #next: StageContext
-  readonly #context: StageContext
+  /** The context of the first stage that is left to run. */
+  readonly #nextStage: StageContext
+  /** The same under the stage name `restoring`, which operation logs show. */
+  readonly #restoring: StageContext
   /** How many objects the restoring steps have deleted and prepared. */
   readonly #counts = { deleted: 0, prepared: 0 }
   readonly #warnings: AgentCause[] = []
@@ -50,9 +47,8 @@ export class Restorer {
   constructor(runtime: PlanRuntime, resumption: Resumption, context: StageContext) {
     this.#runtime = runtime
     this.#resumption = resumption
-    this.#next = context
-    // Operation logs have this name.
-    this.#context = { ...context, stage: 'restoring' }
+    this.#nextStage = context
+    this.#restoring = { ...context, stage: 'restoring' }
   }
 
   /**
@@ -61,7 +57,7 @@ export class Restorer {
    */
   async check(past: PastStages, signal: AbortSignal): Promise<RestoreStep[]> {
     const runtime = this.#runtime
-    const context = this.#context
+    const context = this.#restoring
     const { later, removals } = this.#resumption
     await this.#checkStorage(past, signal)
 
@@ -81,15 +77,15 @@ export class Restorer {
 
     // The deletes come first, because they make room.
     return [
-      (own) => this.#deletePuts(own).catch(refuse('delete what the interrupted stage has put')),
-      (own) => this.#repair(repairs, own).catch(refuse('prepare its objects again')),
+      (stepSignal) => this.#deletePuts(stepSignal).catch(refuse('delete what the interrupted stage has put')),
+      (stepSignal) => this.#repair(repairs, stepSignal).catch(refuse('prepare its objects again')),
     ]
   }
 
   /** Checks that the servers and mounts are those of the earlier attempt, repeats the validation, and takes the locks. */
   async #checkStorage(past: PastStages, signal: AbortSignal): Promise<void> {
     const runtime = this.#runtime
-    const context = this.#next
+    const context = this.#nextStage
     const { targets = [] } = context
     const { later, validation, mounts, isSameHost, cleanup } = this.#resumption
     const [first] = later
@@ -115,7 +111,7 @@ export class Restorer {
 
   /** Returns the notes about what was restored, for the result of the attempt's first stage. Other stages get none. */
   notesFor({ sequence }: StageContext): AgentCause[] {
-    if (sequence !== this.#next.sequence) return []
+    if (sequence !== this.#nextStage.sequence) return []
 
     const { deleted, prepared } = this.#counts
     const notes = deleted + prepared > 0 ? [causeOf('OBJECTS_RESTORED', { deleted, prepared })] : []
@@ -134,18 +130,18 @@ export class Restorer {
       const left = result.diagnostics?.find(({ code }) => code === 'OBJECTS_LEFT')
       if (left !== undefined) throw new IoError('CLEANUP_INCOMPLETE', `${left.values.folder} still lists some of it`)
     } catch (error) {
-      if (signal.aborted || this.#wouldBeMet(work.putUris)) throw error
+      if (signal.aborted || this.#wouldAffectLaterStage(work.putUris)) throw error
       this.#warnings.push(
         causeOf('PUTS_STAY', { folders: work.putUris.slice(0, 3).join(', '), reason: messageOf(error) }),
       )
     }
   }
 
-  /** Returns the cleanup that deletes only the puts of the stages without a release. Null if they create nothing under new names. */
+  /** Returns the cleanup that deletes only the puts of the interrupted stages. Null if they create nothing under new names. */
   #cleanupOfPuts(): CleanupWork | null {
     const { containment } = this.#runtime
     const stages = this.#runtime.options.interruptions
-      .filter(({ sequence }) => sequence === this.#context.sequence)
+      .filter(({ sequence }) => sequence === this.#restoring.sequence)
       .flatMap(({ begun, next }) => begun.concat(next ?? []))
 
     const uris = stages.flatMap(({ work }) => {
@@ -161,7 +157,7 @@ export class Restorer {
   }
 
   /** Whether objects that stay there would change a stage that is left. Files always may, because they take space. */
-  #wouldBeMet(uris: readonly string[]): boolean {
+  #wouldAffectLaterStage(uris: readonly string[]): boolean {
     const places = uris.map(placeOf)
     const isUsed = this.#resumption.later.some(({ work, context }) => {
       const { loads, cleans } = this.#runtime.effectsOf(work)
@@ -192,13 +188,13 @@ export class Restorer {
     const { cleanup } = this.#resumption
     const { pool, containment } = this.#runtime
     const watched = longWork('The check of free space', uris, cleanup, signal)
-    const folder = agentFolder(cleanup.sharing, this.#context.agent)
+    const folder = agentFolder(cleanup.sharing, this.#restoring.agent)
     await inThread(pool, watched, 'checkSpaceForRepairs', repairs, folder, containment.safeguards)
   }
 
   /** Returns a prepare of only this set, with the lanes, credentials and headers of the stage that has prepared it. */
   #prepareOf({ set }: Repair): PrepareWork {
-    const earlier = this.#runtime.options.stages.slice(0, this.#context.sequence - 1)
+    const earlier = this.#runtime.options.stages.slice(0, this.#restoring.sequence - 1)
     const prepares = earlier.flatMap((work) => this.#runtime.effectsOf(work).prepares ?? [])
     const work = prepares.findLast((one) => setsIn(one).some((other) => haveOnePlace(set, other)))
     if (work === undefined) throw new IoError('BAD_WORK', `No earlier stage has prepared ${set.baseUris[0]}`)
@@ -209,7 +205,7 @@ export class Restorer {
 
   /** Arms and runs lanes at once, and returns their result. Throws unless all operations succeed. */
   async #run(setUp: (stage: LaneStage) => Promise<Run>, signal: AbortSignal): Promise<StageResult> {
-    await using stage = new LaneStage(this.#context, this.#runtime)
+    await using stage = new LaneStage(this.#restoring, this.#runtime)
     const run = await setUp(stage)
     signal.throwIfAborted()
     const result = await run({ startAt: now(), signal })

@@ -5,6 +5,9 @@
  * All pages are made from one random page, XORed with a key of 16 bytes that no other page of any object has. To storage and
  * compressors they look unrelated: nothing can be deduplicated or compressed, neither in blocks of fixed size nor in others.
  * `dedupFactor` repeats blocks, and `compressFactor` leaves a part of each page empty.
+ *
+ * A reader knows the object's name, but not always the rest of its Recipe. So it reads the missing parts from the data, generates the
+ * contents that follow from them, and compares. A size of -1 is unknown.
  */
 
 import { type Form, formOf } from '../../work/contents/form.ts'
@@ -33,10 +36,7 @@ export interface Content {
    * memory, where they stay until the next call.
    */
   slice(offset: number, length: number, into?: Buffer): Buffer
-  /**
-   * The CRC32 of some data and `length` bytes of the object after it. `crc`: that of the data. `offset` and `length` are multiples of
-   * 4 KiB.
-   */
+  /** Continues `crc`, the CRC32 of earlier data, with `length` bytes of the object. `offset` and `length` are multiples of 4 KiB. */
   crcOfPages(offset: number, length: number, crc: number): number
 }
 
@@ -47,20 +47,23 @@ export interface Expected {
   write(offset: number, into: Buffer): void
 }
 
-/** One way to write an object. `halvings`: see repeats.ts. `variant`: see variants.ts. */
-export interface Edition extends ContentKey {
+/**
+ * All that decides an object's bytes. `name` and `place`: hashes of its name and its folder. `halvings`: how often the repeated block of
+ * 1 MiB is halved. `variant`: 0 after a prepare, and another number after each rewrite.
+ */
+export interface Recipe extends ContentKey {
   readonly halvings: number
   readonly variant: number
 }
 
-/** `right` bytes at the start of some data are of `edition`. Null: not even the first. */
+/** `right` bytes at the start of some data are of `recipe`. Null: not even the first. */
 interface Match {
-  readonly edition: Edition | null
+  readonly recipe: Recipe | null
   readonly right: number
 }
 
 /** Writes whole pages of an object, from its page `first`. native/contents.c does the same, faster. */
-export type Fill = (into: Uint8Array, edition: Edition, form: Form, first: number) => void
+export type Fill = (into: Uint8Array, recipe: Recipe, form: Form, first: number) => void
 
 /** Generates the fixed random page of 4 KiB from which all pages of all objects are made. */
 export function basePage(): Uint32Array {
@@ -72,7 +75,7 @@ const base = basePage()
 
 const saltOf = (page: number): number => mix32(page + 0x6a09e667)
 
-/** The key of a page has four words. The second one gives `place` back, and the others depend on it and on everything else. */
+/** Writes the four words of a page's key. A reader can compute `place` from the second word (`#placeIn`). The others mix in the name. */
 function writeKey(into: Int32Array, { name, place }: ContentKey, page: number): void {
   const salt = saltOf(page)
   const two = place ^ mix32(salt)
@@ -89,18 +92,18 @@ const pageKey = new Int32Array(4)
 const lineKey = new Uint32Array(LINE_WORDS)
 
 /** Fills `into` with whole pages of an object's contents, from its page `first`. native/contents.c does the same, faster. */
-export const fillPages: Fill = (into, edition, { copies, filled }, first) => {
+export const fillPages: Fill = (into, recipe, { copies, filled }, first) => {
   const words = new Uint32Array(into.buffer, into.byteOffset, into.length / 4)
   if (filled < PAGE_BYTES) words.fill(0)
   for (let page = 0; filled > 0 && page * PAGE_WORDS < words.length; page++) {
-    writeKey(pageKey, edition, uniquePage(first + page, copies, edition.halvings))
-    for (let i = 0; i < LINE_WORDS; i++) lineKey[i] = (pageKey[i % 4] as number) ^ flipsOf(edition.variant, i)
+    writeKey(pageKey, recipe, uniquePage(first + page, copies, recipe.halvings))
+    for (let i = 0; i < LINE_WORDS; i++) lineKey[i] = (pageKey[i % 4] as number) ^ flipsOf(recipe.variant, i)
     const from = page * PAGE_WORDS
     for (let i = 0; i < filled / 4; i++) words[from + i] = (base[i] as number) ^ (lineKey[i % LINE_WORDS] as number)
   }
 }
 
-const up = (bytes: number, unit: number): number => Math.ceil(bytes / unit) * unit
+const roundUp = (bytes: number, unit: number): number => Math.ceil(bytes / unit) * unit
 
 const startOf = (buffer: Buffer, length: number): Buffer =>
   length === buffer.length ? buffer : buffer.subarray(0, length)
@@ -110,20 +113,20 @@ const ZEROS = Buffer.alloc(CHUNK_BYTES)
 class OpenContent implements Content {
   readonly prepared: Buffer | undefined
   readonly #pool: ContentPool
-  readonly #edition: Edition
+  readonly #recipe: Recipe
 
-  constructor(pool: ContentPool, edition: Edition, prepared: Buffer | undefined) {
+  constructor(pool: ContentPool, recipe: Recipe, prepared: Buffer | undefined) {
     this.prepared = prepared
     this.#pool = pool
-    this.#edition = edition
+    this.#recipe = recipe
   }
 
   slice(offset: number, length: number, into?: Buffer): Buffer {
-    return this.#pool.slice(this.#edition, offset, length, into)
+    return this.#pool.slice(this.#recipe, offset, length, into)
   }
 
   crcOfPages(offset: number, length: number, crc: number): number {
-    return this.#pool.crcOfPages(this.#edition, offset, length, crc)
+    return this.#pool.crcOfPages(this.#recipe, offset, length, crc)
   }
 }
 
@@ -148,34 +151,32 @@ export class ContentPool {
   open(key: ContentKey, size = 0, variant = 0): Content {
     const { name, place } = size === 0 ? key : keyToWrite(key, size)
     const { copies, filled } = this.#form
-    const edition = { name, place, halvings: halvingsFor(size, copies), variant }
-    return new OpenContent(this, edition, filled === 0 ? ZEROS : undefined)
+    const recipe = { name, place, halvings: halvingsFor(size, copies), variant }
+    return new OpenContent(this, recipe, filled === 0 ? ZEROS : undefined)
   }
 
-  /** See Content. */
-  crcOfPages(edition: Edition, offset: number, length: number, before: number): number {
+  crcOfPages(recipe: Recipe, offset: number, length: number, before: number): number {
     const { copies, filled } = this.#form
     this.#pageCrc ??= new PageCrc(new Uint8Array(base.buffer), filled)
     const pageCrc = this.#pageCrc
-    const common = pageCrc.commonPart(edition.variant)
+    const common = pageCrc.commonPart(recipe.variant)
     let crc = before | 0
     for (let page = offset / PAGE_BYTES, end = page + length / PAGE_BYTES; page < end; page++) {
-      writeKey(pageKey, edition, uniquePage(page, copies, edition.halvings))
+      writeKey(pageKey, recipe, uniquePage(page, copies, recipe.halvings))
       crc = pageCrc.add(crc, pageKey, common)
     }
     return crc >>> 0
   }
 
-  /** See Content. */
-  slice(edition: Edition, offset: number, length: number, into = this.#chunk): Buffer {
-    const pages = up(length, PAGE_BYTES)
-    if (length > 0) this.#fill(startOf(into, pages), edition, this.#form, offset / PAGE_BYTES)
+  slice(recipe: Recipe, offset: number, length: number, into = this.#chunk): Buffer {
+    const pages = roundUp(length, PAGE_BYTES)
+    if (length > 0) this.#fill(startOf(into, pages), recipe, this.#form, offset / PAGE_BYTES)
     return startOf(into, length)
   }
 
   /**
    * Compares the data read at `offset` of an object with what must be there. The name must match. The folder may be a different one,
-   * because other hosts may see the same storage through another path. All bytes must be of one edition, except in a file, whose
+   * because other hosts may see the same storage through another path. All bytes must be of one recipe, except in a file, whose
    * blocks may have different writers. Returns the position of the first wrong byte, or -1. `acceptsOld`: the format of older releases
    * is right too. `size`: of the whole object, if it is known. `variant`: the only right one, if it is known.
    */
@@ -189,18 +190,18 @@ export class ContentPool {
     const rightWith = (one: ContentKey): number =>
       isFile
         ? this.#rightInFile(one, offset, data, possible, variant)
-        : this.#bestEdition(one, offset, data, possible, variant).right
+        : this.#bestRecipe(one, offset, data, possible, variant).right
     // Older releases gave tiny objects the hash of their folder too.
     const mayBeTiny = size < PLACE_BYTES && offset + data.length < PLACE_BYTES
     const at = Math.max(rightWith(key), mayBeTiny ? rightWith({ name: key.name, place: ANY_PLACE }) : 0)
     const mayBeOld = acceptsOld && variant === UNKNOWN_VARIANT && this.#form.filled > 0
-    const isRight = at === data.length || (mayBeOld && this.#hasStamps(key, offset, data))
+    const isRight = at === data.length || (mayBeOld && this.#matchesOldFormat(key, offset, data))
     return isRight ? -1 : offset + at
   }
 
   /** Returns the key with which an object was written: it takes the folder's hash from the object's first bytes. */
   writersKey(key: ContentKey, start: Buffer): ContentKey {
-    return this.#firstEdition(key, 0, start, 0, 0)
+    return this.#firstRecipe(key, 0, start, 0, 0)
   }
 
   /**
@@ -213,30 +214,30 @@ export class ContentPool {
     start: Buffer,
     { size = -1, variant = UNKNOWN_VARIANT } = {},
   ): Expected | null {
-    const { edition, right } = this.#bestEdition(key, offset, start, possibleHalvings(size, this.#form.copies), variant)
-    if (edition === null || right < start.length) return null
+    const { recipe, right } = this.#bestRecipe(key, offset, start, possibleHalvings(size, this.#form.copies), variant)
+    if (recipe === null || right < start.length) return null
 
     return {
-      matches: (at, data) => this.#rightBytes(edition, at, data, false) === data.length,
+      matches: (at, data) => this.#rightBytes(recipe, at, data, false) === data.length,
       write: (at, into) => {
         for (let done = 0; done < into.length;) {
           const skip = (at + done) % PAGE_BYTES
-          done += this.slice(edition, at + done - skip, CHUNK_BYTES).copy(into, done, skip)
+          done += this.slice(recipe, at + done - skip, CHUNK_BYTES).copy(into, done, skip)
         }
       },
     }
   }
 
-  /** The edition of an object that matches the most bytes at the start of `data`, and their number. */
-  #bestEdition(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): Match {
-    let best: Match = { edition: null, right: 0 }
-    const isComplete = (edition: Edition): boolean => {
-      const right = this.#rightBytes(edition, offset, data, false)
-      if (right > best.right) best = { edition, right }
+  /** The recipe of an object that matches the most bytes at the start of `data`, and their number. */
+  #bestRecipe(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): Match {
+    let best: Match = { recipe: null, right: 0 }
+    const isComplete = (recipe: Recipe): boolean => {
+      const right = this.#rightBytes(recipe, offset, data, false)
+      if (right > best.right) best = { recipe, right }
       return right === data.length
     }
     for (const halvings of possible) {
-      const plain = this.#firstEdition(key, offset, data, halvings, Math.max(0, known))
+      const plain = this.#firstRecipe(key, offset, data, halvings, Math.max(0, known))
       if (isComplete(plain)) break
       const variant = known === UNKNOWN_VARIANT ? this.#variantIn(plain, offset, data) : 0
       if (variant !== 0 && isComplete({ ...plain, variant })) break
@@ -244,42 +245,44 @@ export class ContentPool {
     return best
   }
 
-  /** The number of bytes at the start of `data` that are of any editions, one after another. As `find_wrong` in native/contents.c. */
+  /** The number of bytes at the start of `data` that are of any recipes, one after another. As `find_wrong` in native/contents.c. */
   #rightInFile(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): number {
-    const [mixes, variant] = [known === UNKNOWN_VARIANT, Math.max(0, known)]
-    let edition = this.#firstEdition(key, offset, data, possible[0] ?? 0, variant)
-    let at = this.#rightBytes(edition, offset, data, mixes)
-    // Another writer's block may begin at the wrong byte. Then the next whole key must be right for that writer's edition.
+    const mayMix = known === UNKNOWN_VARIANT
+    const variant = Math.max(0, known)
+    let recipe = this.#firstRecipe(key, offset, data, possible[0] ?? 0, variant)
+    let at = this.#rightBytes(recipe, offset, data, mayMix)
+    // Another writer's block may begin at the wrong byte. Then the next whole key must be right for that writer's recipe.
     while (at < data.length) {
       // With a known variant, each page has one writer.
-      const from = mixes ? at : Math.max(0, at - ((offset + at) % PAGE_BYTES))
-      const aligned = up(offset + from, KEY_BYTES)
-      const keyAt = (aligned % PAGE_BYTES < this.#form.filled ? aligned : up(aligned, PAGE_BYTES)) - offset
+      const from = mayMix ? at : Math.max(0, at - ((offset + at) % PAGE_BYTES))
+      const aligned = roundUp(offset + from, KEY_BYTES)
+      // The position in `data` of the next whole key. The empty end of a page has none.
+      const keyAt = (aligned % PAGE_BYTES < this.#form.filled ? aligned : roundUp(aligned, PAGE_BYTES)) - offset
       const hasKey = keyAt + KEY_BYTES <= data.length
       const others = possible.flatMap((halvings) => {
-        const places = hasKey ? [this.#placeIn(offset, data, keyAt, halvings)] : [key.place, edition.place]
+        const places = hasKey ? [this.#placeIn(offset, data, keyAt, halvings)] : [key.place, recipe.place]
         return places.map((place) => ({ name: key.name, place, halvings, variant }))
       })
       const start = data.subarray(from, keyAt + KEY_BYTES)
-      const found = others.find((other) => this.#rightBytes(other, offset + from, start, mixes) === start.length)
+      const found = others.find((other) => this.#rightBytes(other, offset + from, start, mayMix) === start.length)
       if (found === undefined) break
-      edition = found
-      const next = from + this.#rightBytes(edition, offset + from, data.subarray(from), mixes)
+      recipe = found
+      const next = from + this.#rightBytes(recipe, offset + from, data.subarray(from), mayMix)
       if (next <= at) break
       at = next
     }
     return at
   }
 
-  /** With the folder that the first page in `data` names. */
-  #firstEdition(key: ContentKey, offset: number, data: Buffer, halvings: number, variant: number): Edition {
-    const skip = up(offset, PAGE_BYTES) - offset
+  /** Returns a recipe with the `place` that the first page in `data` shows, or with that of `key` if `data` is too short. */
+  #firstRecipe(key: ContentKey, offset: number, data: Buffer, halvings: number, variant: number): Recipe {
+    const skip = roundUp(offset, PAGE_BYTES) - offset
     const place = data.length < skip + PLACE_BYTES ? key.place : this.#placeIn(offset, data, skip, halvings)
     return { name: key.name, place, halvings, variant }
   }
 
   /** The variant that the first 64 filled bytes of `data` show. */
-  #variantIn(plain: Edition, offset: number, data: Buffer): number {
+  #variantIn(plain: Recipe, offset: number, data: Buffer): number {
     const { filled } = this.#form
     const skip = offset % PAGE_BYTES
     const length = Math.min(data.length, PAGE_BYTES - filled + LINE_BYTES)
@@ -291,28 +294,29 @@ export class ContentPool {
     return variant >>> 0
   }
 
+  /** The bit of a variant that explains why the byte at `offset` differs by this XOR; 0 if none does. */
   #bitOf(offset: number, difference: number): number {
     const inPage = offset & (PAGE_BYTES - 1)
     return inPage < this.#form.filled ? variantBit(inPage, difference) : 0
   }
 
-  /** The number of bytes at the start of `data` that are right. `mixes`: each of them may be of another variant. */
-  #rightBytes(edition: Edition, offset: number, data: Buffer, mixes: boolean): number {
+  /** The number of bytes at the start of `data` that are right. `mayMix`: each of them may be of another variant. */
+  #rightBytes(recipe: Recipe, offset: number, data: Buffer, mayMix: boolean): number {
     for (let at = 0; at < data.length;) {
       const skip = at === 0 ? offset % PAGE_BYTES : 0
       const length = Math.min(CHUNK_BYTES - skip, data.length - at)
-      const expected = this.slice(edition, offset + at - skip, length + skip)
+      const expected = this.slice(recipe, offset + at - skip, length + skip)
       const isEqual = expected.compare(data, at, at + length, skip) === 0
       for (let i = 0; !isEqual && i < length; i++) {
         const difference = (expected[skip + i] as number) ^ (data[at + i] as number)
-        if (difference !== 0 && !(mixes && this.#bitOf(skip + i, difference) !== 0)) return at + i
+        if (difference !== 0 && !(mayMix && this.#bitOf(skip + i, difference) !== 0)) return at + i
       }
       at += length
     }
     return data.length
   }
 
-  #hasStamps(key: ContentKey, offset: number, data: Buffer): boolean {
+  #matchesOldFormat(key: ContentKey, offset: number, data: Buffer): boolean {
     this.#stamped ??= new StampedContent(this.#spec)
     return this.#stamped.matches(key, offset, data)
   }
@@ -347,10 +351,7 @@ export class ContentPools {
   }
 }
 
-/**
- * Returns a random variant of contents for a rewrite, never 0. It isn't seeded: a second run of a plan must write other bytes than the
- * first.
- */
+/** Returns a random variant for a rewrite, never 0. It isn't seeded: a second run of a plan must write other bytes than the first. */
 export function anyVariant(): number {
   return 1 + Math.floor(Math.random() * (2 ** 32 - 1))
 }

@@ -8,9 +8,9 @@ import path from 'node:path'
 import { codeOf, IoError } from '../../shared/io-errors.ts'
 import { localPath } from '../../shared/schemes.ts'
 import { diskCountersOf } from '../../shared/system/disk-counters.ts'
+import { Scope } from '../../shared/system/scope.ts'
 import { limitsOfUnmeasuredWork, patienceOf, SILENCE_MS, Stillness, type TimeLimits } from '../../work/progress.ts'
 import { sleep } from './clock.ts'
-import { Scope } from './disposables.ts'
 
 const LOOK_MS = 200
 /** A look that can be left out waits this long for an answer, ms. */

@@ -1,7 +1,7 @@
 /** The time of the engine, and its waits. */
 
 import { IoError } from '../../shared/io-errors.ts'
-import { Scope } from './disposables.ts'
+import { Scope } from '../../shared/system/scope.ts'
 
 /** A timer with a longer time fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1

@@ -135,7 +135,7 @@ export async function tryEcho(address: string, key: Buffer, stop: AbortSignal): 
 export async function askListener(address: string, key: Buffer, stop: AbortSignal): Promise<Listener> {
   if (stop.aborted) return 'nobody'
   using over = new Scope()
-  using _stopListener = addAbortListener(stop, () => over.abort())
+  using _stopListener = addAbortListener(stop, () => over.end())
 
   try {
     const socket = await openSocket(address, limits.connectMs, over.signal)

@@ -2,6 +2,7 @@
 
 import { kindOf, localPath } from '../../../shared/schemes.ts'
 import { ownLimits } from '../../../shared/system/process-limits.ts'
+import { Scope } from '../../../shared/system/scope.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { getsFillers } from '../../../work/lanes/fillers.ts'
 import {
@@ -32,7 +33,6 @@ import { RemoteProbe } from '../../stores/remote-probe.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../system/containment.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
-import { Scope } from '../../system/disposables.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { openFilesMax } from '../../system/open-files.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
@@ -52,8 +52,8 @@ export const onLanes = {
 let nextJob = 1
 
 /**
- * Takes one stage that runs on lanes through the steps that all such stages share: checks its folders, launches its lanes, and watches them
- * until they end. Hold it with `await using`, which ends lanes that haven't started.
+ * Takes a stage that runs on lanes through these steps: `connect`, `expect` and `launch` while it is armed, and `begin`, `watch` and `end`
+ * from its start. Hold it with `await using`, which ends lanes that haven't started.
  */
 export class LaneStage {
   readonly context: StageContext
@@ -93,12 +93,12 @@ export class LaneStage {
   async connect(work: LaneWork, { createsBuckets }: { readonly createsBuckets: boolean }): Promise<void> {
     const { places, closing } = this.runtime
     const uris = [...new Set(urisOf(work))]
-    const unused = uris.filter((uri) => !places.has(uri))
+    const newUris = uris.filter((uri) => !places.has(uri))
     for (const uri of uris) checkAllowed(uri, this.containment)
-    // Only a log names its folders this late.
-    checkMounted(unused, this.containment.safeguards)
+    // The arming has checked the mounts of the plan's folders, but a replayed log may name others.
+    checkMounted(newUris, this.containment.safeguards)
     for (const uri of new Set(changedFolders(work))) checkOutsideDev(uri)
-    for (const uri of unused) places.set(uri, resolveUri(uri))
+    for (const uri of newUris) places.set(uri, resolveUri(uri))
     const paths = uris.flatMap((uri) => localPath(uri) ?? [])
     this.#devices = paths.length === uris.length ? devicesOf(paths) : null
     if (!needsRequests(work)) return
@@ -115,7 +115,7 @@ export class LaneStage {
 
     // The plan may have no validation stage.
     const probe = new RemoteProbe(this.runtime, work.store ?? {}, closing)
-    if (createsBuckets) for (const uri of unused.filter(isRemote)) await probe.createBucket(uri)
+    if (createsBuckets) for (const uri of newUris.filter(isRemote)) await probe.createBucket(uri)
   }
 
   /** Says what the lanes will add to their file systems, so that they leave the reserve there. Call it before `launch`. */
@@ -123,10 +123,10 @@ export class LaneStage {
     this.#space = await SpaceWatch.arm(writes, this.context, this.containment.safeguards, this.runtime.closing)
   }
 
-  /** Gives the lanes their job, so that they only wait for the start. `own` returns the parts of the job that only some kinds have. */
+  /** Gives the lanes their job, so that they only wait for the start. `partsOfKind` returns the parts of the job that only some kinds have. */
   async launch(
     work: LaneWork,
-    own: (lanes: number) => Partial<LaunchedJob> = () => ({}),
+    partsOfKind: (lanes: number) => Partial<LaunchedJob> = () => ({}),
     jobs?: AgentJobs,
   ): Promise<Launched> {
     const { pool, opLog } = this.runtime
@@ -169,11 +169,11 @@ export class LaneStage {
       loadOfEntry,
       usesQueues: needsQueues(work),
       remote: this.remote,
-      control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
+      control: new SharedArrayBuffer(CONTROL.LENGTH * Int32Array.BYTES_PER_ELEMENT),
       lease: this.runtime.lease.end,
       spaceLease: this.#space?.lease,
       clock: new SharedArrayBuffer(2 * Float64Array.BYTES_PER_ELEMENT),
-      cursors: new SharedArrayBuffer(4 * 2),
+      cursors: new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT),
       sources: [],
       listings: [],
       logPart: null,
@@ -186,7 +186,7 @@ export class LaneStage {
         hugePages: !('hugePages' in work) || work.hugePages,
         isOnFuse: fuseFoldersOf(changedFolders(work)).length > 0,
       },
-      ...own(lanes.length),
+      ...partsOfKind(lanes.length),
     }
     const launched = new Launched(job, assignments, threads, opLog)
     await launched.ready()

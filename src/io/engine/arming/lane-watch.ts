@@ -1,4 +1,4 @@
-/** Watches the lanes of a running stage from their start, reports their progress, and builds the result. */
+/** Starts the launched lanes of a stage, reports their progress, and builds this agent's result. */
 
 import { IoError, type IoErrorCode, messageOf } from '../../../shared/io-errors.ts'
 import { isPaced, spreadsEvenly, UNTIMED } from '../../../work/lanes/lane-plan.ts'
@@ -54,7 +54,6 @@ export interface WatchRules {
   readonly cacheEvidence?: CacheEvidenceWatch | undefined
 }
 
-/** Starts the launched lanes of a stage, reports their progress, and builds this agent's result. */
 export class LaneWatch {
   readonly #launched: Launched
   readonly #boards: readonly Board[]
@@ -64,10 +63,7 @@ export class LaneWatch {
   readonly #meter: StageMeter
   readonly #facts: FactsOfThreads
   readonly #ends: LaneEnds
-  /**
-   * The start time that was reported; null until then. The result has the same time, even if a lane that had no core notes an earlier one
-   * later.
-   */
+  /** The reported start time; null until then. The result keeps it, even if a lane that had no core later notes an earlier one. */
   #startedAt: number | null = null
 
   /** `devices`: null if they aren't known. */
@@ -95,10 +91,7 @@ export class LaneWatch {
     })
   }
 
-  /**
-   * Starts the lanes at `options.startAt`, and returns the result once they have ended or were given up. A failure or a cancellation is
-   * part of the result.
-   */
+  /** Starts the lanes at `options.startAt`, and waits until they end or are given up. A failure or cancellation is part of the result. */
   async run(options: RunOptions): Promise<StageResult> {
     const launched = this.#launched
     const meter = this.#meter
@@ -109,8 +102,8 @@ export class LaneWatch {
     }
     launched.onNews = (thread, facts) => this.#facts.hear(thread, facts, now())
     const { devices, connections } = this.#target
-    let traffic = measureTraffic(devices, { connections })
-    let room = measureRoom()
+    let readTraffic = measureTraffic(devices, { connections })
+    let readRoom = measureRoom()
 
     const startAt = Math.max(options.startAt, now())
     launched.start(startAt)
@@ -118,20 +111,21 @@ export class LaneWatch {
     this.#lookForStart(startAt + QUIET_AFTER_START_MS, options)
 
     const { warmupMs, durationMs, takesLastLook } = this.#load
-    const since = startAt + warmupMs
+    const measuredFrom = startAt + warmupMs
+    // The counters of the host begin anew after the warm-up.
     if (warmupMs > 0) {
-      meter.callAt(since, () => {
-        traffic = measureTraffic(devices, { since, connections })
+      meter.callAt(measuredFrom, () => {
+        readTraffic = measureTraffic(devices, { since: measuredFrom, connections })
       })
     }
     // The CPUs are idle until the start, which would hide that they are saturated afterwards.
-    meter.callAt(Math.max(since, startAt + QUIET_AFTER_START_MS), () => {
-      room = measureRoom()
+    meter.callAt(Math.max(measuredFrom, startAt + QUIET_AFTER_START_MS), () => {
+      readRoom = measureRoom()
     })
     if (durationMs !== null) {
       // Lanes on files bring their counters up to date just before each reading.
-      const halfwayAt = since + Math.round(durationMs / 2 / READING_MS) * READING_MS
-      meter.callAt(halfwayAt, (at) => this.#rules.onHalfway?.(since + durationMs - at))
+      const halfwayAt = measuredFrom + Math.round(durationMs / 2 / READING_MS) * READING_MS
+      meter.callAt(halfwayAt, (at) => this.#rules.onHalfway?.(measuredFrom + durationMs - at))
     }
 
     const evidence = (cpus: CpuRoom): Partial<StageResult> => {
@@ -139,11 +133,12 @@ export class LaneWatch {
       const tls = distinctTls(this.#facts.all.flatMap((facts) => facts.tls))
       return {
         room: { ...cpus, ...(seesThreads ? {} : { seesThreads }) },
-        ...traffic(),
+        ...readTraffic(),
         ...(tls.length > 0 && { tls }),
       }
     }
-    const roomSoFar = cacheReading(() => room(), since)
+    // While the lanes run, `draft` publishes editions: the result so far, in case this agent dies.
+    const roomSoFar = cacheReading(() => readRoom(), measuredFrom)
     const asEdition = (result: StageResult): StageResult =>
       this.#withLimits(this.#rules.cacheEvidence?.soFar(result) ?? result)
     const soFar = (): StageResult =>
@@ -151,9 +146,9 @@ export class LaneWatch {
     draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
 
     const lastLookMs = takesLastLook === true ? LAST_LOOK_MS : 0
-    await this.#ends.wait(durationMs === null ? null : since + durationMs + lastLookMs, options)
-    this.#tellStart(options)
-    const measured = meter.finish(() => ({ ...evidence(room()), ...this.#result(startAt, this.#boards, 0) }))
+    await this.#ends.wait(durationMs === null ? null : measuredFrom + durationMs + lastLookMs, options)
+    this.#reportStart(options)
+    const measured = meter.finish(() => ({ ...evidence(readRoom()), ...this.#result(startAt, this.#boards, 0) }))
     const result = this.#withFailure(measured, signal)
     draft?.show(() => asEdition(withSoFar(result, { isOver: true })))
     return this.#withLimits((await this.#rules.cacheEvidence?.finish(result)) ?? result)
@@ -163,8 +158,8 @@ export class LaneWatch {
   #soFar(startAt: number): StageResult {
     const at = now()
     const boards = stoppedAt(this.#boards, at)
-    const bits = editionBits(slotsUsed(boards) + this.#facts.histograms)
-    const result = this.#result(startAt, boards, bits)
+    const roundingBits = editionBits(slotsUsed(boards) + this.#facts.histograms)
+    const result = this.#result(startAt, boards, roundingBits)
 
     // Lanes in the middle of long operations would look idle.
     const { measuring, seconds } = result
@@ -175,14 +170,14 @@ export class LaneWatch {
     const ageMs = Math.round(Math.max(0, at - Math.max(startAt, this.#facts.knownUntil)))
     return withSoFar(
       { ...result, measuring: { ...measuring, busyShare } },
-      { ageMs, inFlight: inFlightOf(waiting), roundedShare: coarsenedShare(bits) },
+      { ageMs, inFlight: inFlightOf(waiting), roundedShare: coarsenedShare(roundingBits) },
     )
   }
 
   /** Adds the warnings of the lanes to a result, and warnings about threads or CPUs that have limited the load. */
   #withLimits(result: StageResult): StageResult {
     const ofThreads = this.#facts.all.flatMap(({ diagnostics }) => diagnostics)
-    const limits = [...threadLimits(this.#threads, result), ...cpuLimits(result), this.#deputyLimit()]
+    const limits = [...threadLimits(this.#threads, result), ...cpuLimits(result), this.#noMoreThreadsWarning()]
     return withCauses(result, [...this.#ends.warnings, ...ofThreads, ...limits])
   }
 
@@ -197,6 +192,7 @@ export class LaneWatch {
   /** How busy each thread was: the JavaScript threads that send requests, and the threads of the C module. */
   get #threads(): BusyThread[] {
     const { lanes, threads } = this.#launched.job
+    // Lanes are dealt to the threads in turn, so thread `at` has a second lane if there is a lane `at + threads`.
     const ofRequests = this.#facts.all.map(({ busy }, at) => ({ busy: busy ?? 0, isShared: at + threads < lanes }))
     const ofFiles = this.#boards
       .filter(({ head }) => head[HEAD.THREAD_BUSY] !== 0)
@@ -205,7 +201,7 @@ export class LaneWatch {
   }
 
   /** Returns a warning if lanes that share a thread were held up because no further thread could be started; null otherwise. */
-  #deputyLimit(): AgentCause | null {
+  #noMoreThreadsWarning(): AgentCause | null {
     const count = headSum(this.#boards, HEAD.RING_HELD_UP)
     return count > 0 ? causeOf('NO_MORE_THREADS', { count }) : null
   }
@@ -215,13 +211,13 @@ export class LaneWatch {
     this.#meter.callAt(lookAt, (at) => {
       // Lanes note their starts one after another, so the earliest one may be missing at the first look.
       const started = timesAt(this.#boards, HEAD.STARTED_AT).length
-      if (wasSeen || started === this.#boards.length) this.#tellStart(options)
+      if (wasSeen || started === this.#boards.length) this.#reportStart(options)
       else this.#lookForStart(at + QUIET_AFTER_START_MS, options, started > 0)
     })
   }
 
   /** Reports the earliest start of a lane, once. */
-  #tellStart({ onStarted }: RunOptions): void {
+  #reportStart({ onStarted }: RunOptions): void {
     const starts = timesAt(this.#boards, HEAD.STARTED_AT)
     if (this.#startedAt !== null || starts.length === 0) return
 
@@ -229,7 +225,7 @@ export class LaneWatch {
     onStarted?.(this.#startedAt)
   }
 
-  /** The operations in which lanes were given up, with their waits in the measured time. Each gets the likeliest of `rows`. */
+  /** The operations in flight when their lanes ended, with their waits in the measured time. Each gets the likeliest of `rows`. */
   #waiting(boards: readonly Board[], startAt: number, rows: readonly OpStats[]): Waiting[] {
     const { assignments, job } = this.#launched
     const entries = 'ops' in job.work ? job.work.ops : []
@@ -237,10 +233,10 @@ export class LaneWatch {
     const countsFromDue = isPaced(job.work)
 
     return boards.flatMap(({ head, loads, load: position }, lane) => {
-      const [since = 0, until = 0] = [head[HEAD.BUSY_SINCE], head[HEAD.ENDED_AT]]
-      const from = countsFromDue ? Math.min(since, head[HEAD.BUSY_DUE] || since) : since
+      const [busySince = 0, until = 0] = [head[HEAD.BUSY_SINCE], head[HEAD.ENDED_AT]]
+      const from = countsFromDue ? Math.min(busySince, head[HEAD.BUSY_DUE] || busySince) : busySince
       const ms = until - Math.max(from, startAt + this.#load.warmupMs)
-      if (since === 0 || ms <= 0) return []
+      if (busySince === 0 || ms <= 0) return []
 
       const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#rules.usualOp ?? 'put'
       const names = assignments[lane]?.ops.flatMap((at) => (entries[at]?.op === op ? [entries[at].name] : [])) ?? []
@@ -269,14 +265,12 @@ export class LaneWatch {
     return measuredSeconds(own, this.#load.durationMs)
   }
 
-  /**
-   * Builds the result from the lanes' boards. `bits`: how much its histograms are rounded (see `encodeRounded`). Only an edition has more
-   * than 0.
-   */
-  #result(startAt: number, boards: readonly Board[], bits: number): StageResult {
-    const counted = collectStats(boards, bits)
+  /** Builds the result from the lanes' boards. `roundingBits`: how much an edition's histograms are rounded; see `encodeRounded`. */
+  #result(startAt: number, boards: readonly Board[], roundingBits: number): StageResult {
+    const counted = collectStats(boards, roundingBits)
+    const isEdition = roundingBits > 0
     // Every edition has operations in flight. They must not add a row for an unknown size to a healthy load.
-    const waiting = this.#waiting(boards, startAt, bits > 0 ? counted : [])
+    const waiting = this.#waiting(boards, startAt, isEdition ? counted : [])
     const ends = timesAt(boards, HEAD.ENDED_AT)
     const endedAt = Math.max(startAt, ...ends)
     const startedAt = Math.min(endedAt, this.#startedAt ?? endedAt)
@@ -305,7 +299,7 @@ export class LaneWatch {
       measuring: { ...setupOf(this.#launched), stalledMs: 0, ...laneUsageOf(boards, seconds) },
       firstLaneDoneSeconds: ends.length === 0 ? 0 : Math.min(...doneSeconds),
       lastLaneDoneSeconds: Math.max(0, ...doneSeconds),
-      ...this.#facts.details(bits),
+      ...this.#facts.details(roundingBits),
       ...(this.#facts.all.some((facts) => facts.hasHugeBuffers) && hasLargeTransfers(stats) && { hadHugePages: true }),
       ...(spreadsEvenly(this.#launched.job.work) && { hasEndpointsAlike: true }),
     }

@@ -1,4 +1,7 @@
-/** Keeps the lanes of a stage from taking the last free space of their file systems. */
+/**
+ * Keeps the lanes of a stage from taking the last free space of their file systems, which is the reserve. A Growth says how much the stage
+ * adds to one folder. Lanes only write while their lease lasts, and a SpaceBudget extends it by a time in which they can't reach the reserve.
+ */
 
 import { stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
@@ -53,6 +56,7 @@ interface Volume {
   readonly positions: readonly number[]
   /** The agents that may write to it: those of this host, or all. */
   readonly sharers: number
+  /** The bytes of one block in the counts of `statfs`. */
   readonly unit: number
   /** A sync makes it report the space of deleted files, as on btrfs. */
   readonly freesAtSync: boolean
@@ -75,7 +79,7 @@ export class SpaceWatch {
   readonly #grants = new Map<SpaceBudget, Grant>()
   #growths: readonly Growth[]
   /** The reserve for which the load was ended. Null until then. */
-  #reached: { readonly folder: string; readonly kept: string } | null = null
+  #reachedReserve: { readonly folder: string; readonly kept: string } | null = null
 
   private constructor(writes: Writes, volumes: readonly Volume[], context: StageContext, safeguards?: Safeguards) {
     this.#writes = writes
@@ -110,11 +114,11 @@ export class SpaceWatch {
 
     for (const volume of this.#volumes) {
       const needed = this.#total(volume, ({ least, others }) => [least, others === 'alike' ? this.#agentsOnHost : 1])
-      if (lackOf(needed, usableIn(volume.room)) === undefined) continue
+      if (fitsIn(needed, usableIn(volume.room))) continue
 
-      // Other agents may still have been deleting then.
+      // Other agents may still have been deleting at the first reading.
       await this.#readAgain(volume, signal)
-      if (lackOf(needed, usableIn(volume.room)) !== undefined) await this.#reclaim(volume, signal)
+      if (!fitsIn(needed, usableIn(volume.room))) await this.#reclaim(volume, signal)
       checkRoom(volume.folder, volume.room, needed, SMALLER_OBJECTS)
     }
   }
@@ -149,7 +153,7 @@ export class SpaceWatch {
       // The start doesn't wait for a new reading.
       this.#grant(budget, budget.take(usableIn(volume.room), startAt))
       this.#followOne(volume, budget, launched, endAt, signal)
-        // Unknown free space holds up nothing.
+        // Once the readings end, for whatever reason, this volume must not hold up the lanes.
         .catch(() => {})
         .finally(() => this.#grant(budget, { until: Number.POSITIVE_INFINITY, lookInMs: ANSWER_MS, lack: undefined }))
     }
@@ -182,7 +186,7 @@ export class SpaceWatch {
 
       hasJustSynced = false
       if (grant.lack !== undefined && room !== null) {
-        this.#reached ??= { folder: volume.folder, kept: amountText(room.kept, grant.lack) }
+        this.#reachedReserve ??= { folder: volume.folder, kept: amountText(room.kept, grant.lack) }
         return launched.finish()
       }
       this.#grant(budget, grant)
@@ -203,6 +207,7 @@ export class SpaceWatch {
     return spaceOf((resource) => usable[resource] - backlog[resource])
   }
 
+  /** Notes the grant of one volume. The lease lasts as long as the shortest grant. */
   #grant(budget: SpaceBudget, grant: Grant): void {
     const all = [...this.#grants.set(budget, grant).values()]
     this.lease[SPACE_LEASE.UNTIL] = Math.min(...all.map(({ until }) => until))
@@ -212,14 +217,14 @@ export class SpaceWatch {
   /** Says in a result that the load was ended for the reserve. A load without a duration has then failed, because its work is undone. */
   describeIn(result: StageResult, { job: { work } }: Launched): StageResult {
     const waitedMs = Math.max(0, ...[...this.#grants.keys()].map((budget) => budget.waitedMs))
-    if (this.#reached === null) {
+    if (this.#reachedReserve === null) {
       const hasStalled = waitedMs > Math.max(STALL.ms, STALL.share * 1000 * result.seconds)
       return hasStalled
         ? withCauses(result, [causeOf('STALLED', { seconds: Math.round(waitedMs / 100) / 10 })])
         : result
     }
 
-    const { folder, kept } = this.#reached
+    const { folder, kept } = this.#reachedReserve
     if (isWorkload(work) && work.durationMs !== null) {
       const times = { seconds: Number(result.seconds.toPrecision(2)), duration: work.durationMs / 1000 }
       return withCauses(result, [causeOf('SPACE_ENDS_LOAD', { ...times, folder, kept })])
@@ -231,19 +236,21 @@ export class SpaceWatch {
   /** Whether all that the agents may write to a volume has room there. */
   #fits(volume: Volume): boolean {
     const most = this.#total(volume, ({ most, others }) => [most, others === 'together' ? 1 : volume.sharers])
-    return lackOf(most, usableIn(volume.room)) === undefined
+    return fitsIn(most, usableIn(volume.room))
   }
 
-  /** Adds up one amount of each of a volume's growths, times its factor. */
-  #total({ positions }: Volume, amountOf: (growth: Growth) => readonly [Space, number]): Space {
+  /** Adds up a volume's growths. `amountOf` picks the amount of each, and says how many agents write that much. */
+  #total({ positions }: Volume, amountOf: (growth: Growth) => readonly [amount: Space, agents: number]): Space {
     const amounts = positions.flatMap((position) => this.#growths[position] ?? []).map(amountOf)
-    return spaceOf((resource) => sum(amounts, ([space, factor]) => factor * space[resource]))
+    return spaceOf((resource) => sum(amounts, ([amount, agents]) => agents * amount[resource]))
   }
 
   async #read({ folder, unit }: Volume): Promise<Room> {
     return roomOf(await statfs(folder), unit, this.#safeguards)
   }
 }
+
+const fitsIn = (needed: Space, usable: Space): boolean => lackOf(needed, usable) === undefined
 
 /** Groups the growths by their file systems. Those that report no size are left out. */
 async function volumesOf(
@@ -282,7 +289,7 @@ interface Place {
   readonly device: number
 }
 
-/** Lanes create the missing folders. */
+/** Returns the nearest existing folder at or above a path. Lanes create the missing ones. */
 async function nearestFolder(place: string): Promise<Place> {
   try {
     const stats = await stat(place)

@@ -1,6 +1,9 @@
 /**
  * Asks other agents over the channel, and answers them. An answer may take any time: pings show whether the other agent still works on
  * it, has lost the question, or is silent. Each question arrives at most once.
+ *
+ * A ping is the ID of a question without its body. Any note shows that its sender is alive. If the pinged agent isn't working on that
+ * question, it sends an answer without a body, and the question ends as `lost`.
  */
 
 import type { Note } from '../../../work/channel/asking.ts'
@@ -13,6 +16,8 @@ export const PING_MS = 250
 /** By default, an agent is silent once it has missed this many pings. */
 const SILENT_PINGS = 20
 const IDS_PER_WRITER = 2 ** 36
+/** No question has the ID 0, so this ping only asks for a sign of life. */
+const NO_QUESTION = 0
 
 /** `lost`: the question or its answer didn't arrive. `silent`: the agent may be dead. `over`: the asker's time is up. */
 export type NoAnswer = 'lost' | 'silent' | 'over'
@@ -36,17 +41,18 @@ export interface AskingOptions<Question, Answer> {
 
 /** This agent's dealings with one other. */
 class Conversation<Question, Answer> {
+  /** This agent's open questions, by their IDs. */
   readonly waiting = new Map<number, { sent: number; deadline: number; resolve(answer: Answer | NoAnswer): void }>()
   /** The IDs of its questions that this agent works on. */
   readonly running = new Set<number>()
-  next: Note<Question, Answer> | null = null
-  pings = 0
+  /** The note that is being filled, and is sent soon. */
+  unsent: Note<Question, Answer> | null = null
+  missedPings = 0
 }
 
-/** Sends questions to other agents and answers theirs, on one topic of the channel. Pings detect lost questions and silent agents. */
 export class Asking<Question, Answer extends object> {
   readonly #options: Required<AskingOptions<Question, Answer>>
-  readonly #lines = new Map<string, Conversation<Question, Answer>>()
+  readonly #conversations = new Map<string, Conversation<Question, Answer>>()
   readonly #listening: Disposable
   #lastId: number
   #isClosed = false
@@ -62,13 +68,13 @@ export class Asking<Question, Answer extends object> {
       ...options,
     }
     this.#lastId = this.#options.writerNumber * IDS_PER_WRITER
-    this.#listening = options.channel.listen(options.topic, (note, from) => this.#hear(note, from))
+    this.#listening = options.channel.listen(options.topic, (note, from) => this.#receive(note, from))
   }
 
   /** Tells whether an agent has missed too many pings. That lasts until the agent says something. */
   isSilent(agent: string): boolean {
     const { self, silentPings } = this.#options
-    return agent !== self && (this.#lines.get(agent)?.pings ?? 0) >= silentPings
+    return agent !== self && (this.#conversations.get(agent)?.missedPings ?? 0) >= silentPings
   }
 
   /** Whether a question with this deadline would end as `over` at once. */
@@ -82,7 +88,7 @@ export class Asking<Question, Answer extends object> {
     if (this.isSilent(agent)) return 'silent'
     const id = ++this.#lastId
     return await new Promise((resolve) => {
-      this.#lineTo(agent).waiting.set(id, { sent: this.#options.clock.now(), deadline, resolve })
+      this.#conversationWith(agent).waiting.set(id, { sent: this.#options.clock.now(), deadline, resolve })
       if (agent === this.#options.self) void this.#serve(agent, id, body)
       else this.#noteTo(agent).questions.push({ id, body })
     })
@@ -102,22 +108,19 @@ export class Asking<Question, Answer extends object> {
     return null
   }
 
-  /**
-   * Pings the agents whose answers are late, and ends the questions that are past their deadline or wait for a silent agent. Call it every
-   * PING_MS.
-   */
-  watch(agents: Iterable<string> = this.#lines.keys()): void {
+  /** Call it every PING_MS. It pings agents whose answers are late, and ends questions that are overdue or wait for a silent agent. */
+  watch(agents: Iterable<string> = this.#conversations.keys()): void {
     const time = this.#options.clock.now()
     for (const agent of agents) {
-      const line = this.#lineTo(agent)
+      const conversation = this.#conversationWith(agent)
       const isSilent = this.isSilent(agent)
-      for (const [id, { deadline }] of line.waiting) {
+      for (const [id, { deadline }] of conversation.waiting) {
         if (time >= deadline || isSilent) this.#end(agent, id, time >= deadline ? 'over' : 'silent')
       }
-      const late = [...line.waiting].flatMap(([id, { sent }]) => (time - sent >= PING_MS ? { id } : []))
+      const late = [...conversation.waiting].flatMap(([id, { sent }]) => (time - sent >= PING_MS ? { id } : []))
       if (agent === this.#options.self || (late.length === 0 && !isSilent)) continue
-      line.pings++
-      this.#noteTo(agent).questions.push(...(isSilent ? [{ id: 0 }] : late))
+      conversation.missedPings++
+      this.#noteTo(agent).questions.push(...(isSilent ? [{ id: NO_QUESTION }] : late))
     }
   }
 
@@ -125,23 +128,24 @@ export class Asking<Question, Answer extends object> {
   close(): void {
     this.#isClosed = true
     this.#listening[Symbol.dispose]()
-    for (const [agent, { waiting }] of this.#lines) for (const id of waiting.keys()) this.#end(agent, id, 'over')
+    for (const [agent, { waiting }] of this.#conversations)
+      for (const id of waiting.keys()) this.#end(agent, id, 'over')
   }
 
-  #hear({ scope, questions, answers }: Note<Question, Answer>, from: string): void {
+  #receive({ scope, questions, answers }: Note<Question, Answer>, from: string): void {
     if (scope !== this.#options.scope) return
-    const line = this.#lineTo(from)
-    line.pings = 0
+    const conversation = this.#conversationWith(from)
+    conversation.missedPings = 0
     for (const { id, body } of answers) this.#end(from, id, body ?? 'lost')
     for (const { id, body } of questions) {
-      // Notes arrive in order, so an answer that was sent before this one has been lost.
-      if (body === undefined) this.#noteTo(from).answers.push(...(line.running.has(id) ? [] : [{ id }]))
+      // A ping. If the question isn't running, it or its answer was lost: notes arrive in order, so no answer can come after this one.
+      if (body === undefined) this.#noteTo(from).answers.push(...(conversation.running.has(id) ? [] : [{ id }]))
       else void this.#serve(from, id, body)
     }
   }
 
   async #serve(asker: string, id: number, question: Question): Promise<void> {
-    const { running } = this.#lineTo(asker)
+    const { running } = this.#conversationWith(asker)
     running.add(id)
     const body = await this.#options.answer(question, asker, id)
     running.delete(id)
@@ -150,23 +154,24 @@ export class Asking<Question, Answer extends object> {
   }
 
   #end(agent: string, id: number, outcome: Answer | NoAnswer): void {
-    const { waiting } = this.#lineTo(agent)
+    const { waiting } = this.#conversationWith(agent)
     waiting.get(id)?.resolve(outcome)
     waiting.delete(id)
   }
 
-  #lineTo(agent: string): Conversation<Question, Answer> {
-    return this.#lines.getOrInsertComputed(agent, () => new Conversation())
+  #conversationWith(agent: string): Conversation<Question, Answer> {
+    return this.#conversations.getOrInsertComputed(agent, () => new Conversation())
   }
 
+  /** Returns the next note to an agent, to be filled. The first call schedules its sending. */
   #noteTo(agent: string): Note<Question, Answer> {
-    const line = this.#lineTo(agent)
-    if (line.next !== null) return line.next
+    const conversation = this.#conversationWith(agent)
+    if (conversation.unsent !== null) return conversation.unsent
     const { channel, topic, scope, soon } = this.#options
     const note = { scope, questions: [], answers: [] }
-    line.next = note
+    conversation.unsent = note
     soon(() => {
-      line.next = null
+      conversation.unsent = null
       if (!this.#isClosed) channel.send(topic, note, [agent])
     })
     return note

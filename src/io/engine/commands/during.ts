@@ -1,10 +1,10 @@
 /** Runs the commands of `during`, each at its time, and those of `before`. */
 
+import { Scope } from '../../../shared/system/scope.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { type Action, quoteOf, type TimedCommand } from '../../../work/timed-command.ts'
 import type { Containment, Run, RunOptions, StageContext } from '../../../work/types.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { Scope } from '../../system/disposables.ts'
 import { withAmendedEditions, withEditions } from '../running/editor.ts'
 import { runCommand, type UsersHost } from './run-command.ts'
 
@@ -72,10 +72,7 @@ export interface ActionOptions {
   readonly onBegun?: () => void
 }
 
-/**
- * Waits until a command of `during` is due, runs it, and returns its outcome. If the stage ends first, the outcome says that the command
- * never ran.
- */
+/** Waits until a command of `during` is due, runs it, and returns its outcome. If the stage ends first, the outcome is "never ran". */
 export async function runAction(timed: TimedCommand, options: ActionOptions): Promise<Action> {
   const { name, atMs, ...command } = timed
   const { context, containment, start, ended, signal, host } = options

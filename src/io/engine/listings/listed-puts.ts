@@ -1,4 +1,4 @@
-/** Compares a listing with what the plan's puts have reported. */
+/** Compares the listing of one op with the puts that the agents have reported: counts missing objects, and works out the sizes for reads. */
 
 import { isRemote } from '../../../shared/uri.ts'
 import { isTrustedPut, planTagOf } from '../../../work/attempts.ts'
@@ -16,7 +16,7 @@ import { ListedNames } from '../../lanes/load/parts.ts'
 import type { Reader } from './listing.ts'
 import { ASKED_MAX } from './read-back.ts'
 import { type Absent, RollCall } from './roll-call.ts'
-import type { Matches } from './survey.ts'
+import { isSample, type Matches } from './survey.ts'
 
 interface ListingStage extends KnownPuts {
   readonly work: ExecuteWork
@@ -25,50 +25,57 @@ interface ListingStage extends KnownPuts {
   readonly acknowledged?: Acknowledged
 }
 
-/** How many objects one agent has reported, and how many of its names the listing has. */
-interface Maker {
+/** An agent that has put objects: how many it has reported, and how many of its names the listing has. */
+interface Writer {
   readonly agent: string
   readonly count: number
   listed: number
 }
 
-/** The parts of a name that a put of this plan gives. */
+/**
+ * The parts of a name that a put of this run gives (see `laneTag` in work/objects/collections.ts). Only the names of a process that has
+ * come back also have a number such as `r1_` before the lane.
+ *
+ *     obj_RUN_AGENT_PLAN_SEQUENCE_LANE_NUMBER
+ *     |- agentTag -|
+ *     |----------- laneTag -----------|
+ */
 type OwnName = Record<'laneTag' | 'agentTag' | 'plan' | 'sequence' | 'lane' | 'number', string>
 
-/**
- * Compares the listing of one op with the puts that the plan's agents have reported. It counts the missing objects, and works out the sizes
- * that reads should find.
- */
+/** Returns the pattern whose groups are an OwnName. */
+function ownNamePattern(context: StageContext): RegExp {
+  const agentTag = `(?<agentTag>${putNames(context, context.agent).runTag}[0-9a-f]+_)`
+  const stage = '(?<plan>\\d+)_(?<sequence>\\d+)_(r\\d+_)?'
+  return new RegExp(`(?<laneTag>${agentTag}${stage}(?<lane>\\d+)_)(?<number>\\d+)$`)
+}
+
 export class ListedPuts {
   readonly #op: WorkloadOp
-  readonly #all: Matches
+  readonly #matches: Matches
   readonly #stage: ListingStage
   readonly #tally: Tally
   readonly #ownName: RegExp
-  /** By their tags. */
-  readonly #makers: ReadonlyMap<string, Maker>
-  /** The makers that use the listed storage. */
-  readonly #here: readonly Maker[]
+  /** By their `agentTag`. */
+  readonly #writers: ReadonlyMap<string, Writer>
+  /** The writers that use the listed storage. */
+  readonly #writersHere: readonly Writer[]
 
-  constructor(op: WorkloadOp, all: Matches, stage: ListingStage) {
+  constructor(op: WorkloadOp, matches: Matches, stage: ListingStage) {
     const { context, written } = stage
     this.#op = op
-    this.#all = all
+    this.#matches = matches
     this.#stage = stage
     this.#tally = tallyFor(op, written)
+    this.#ownName = ownNamePattern(context)
 
-    const agentTag = `(?<agentTag>${putNames(context, context.agent).runTag}[0-9a-f]+_)`
-    const laneTag = `(?<laneTag>${agentTag}(?<plan>\\d+)_(?<sequence>\\d+)_(r\\d+_)?(?<lane>\\d+)_)`
-    this.#ownName = new RegExp(`${laneTag}(?<number>\\d+)$`)
-
-    this.#makers = new Map(
+    this.#writers = new Map(
       [...this.#tally.made].map(([agent, count]) => [putNames(context, agent).agentTag, { agent, count, listed: 0 }]),
     )
-    if (this.#makers.size > 0) this.#countByMaker()
-    this.#here = [...this.#makers.values()].filter((maker) => this.#isOnThisStorage(maker))
+    if (this.#writers.size > 0) this.#countListed()
+    this.#writersHere = [...this.#writers.values()].filter((writer) => this.#isOnThisStorage(writer))
   }
 
-  /** The puts of an interrupted stage are in no tally, so they must not make up for lost ones. */
+  /** Parses a listed name. Undefined unless this plan has put it, in a stage that no interruption or power cut has spoiled. */
   #nameAt(names: ListedNames, number: number): OwnName | undefined {
     this.#stage.reader.beat()
     const name = this.#ownName.exec(names.pathOf(number))?.groups as OwnName | undefined
@@ -80,44 +87,42 @@ export class ListedPuts {
     return tag === planTagOf(context, sequence) && isTrustedPut(context, tag, sequence) ? name : undefined
   }
 
-  #countByMaker(): void {
-    const { listing } = this.#all
+  #countListed(): void {
+    const { listing } = this.#matches
     const names = new ListedNames(listing)
     // Several endpoints may show the same object.
     const seen = listing.bases.length > 1 ? new Set<string>() : null
 
     for (let at = 0; at < listing.count; at++) {
       const { agentTag = '', laneTag = '', number = '' } = this.#nameAt(names, at) ?? {}
-      const maker = this.#makers.get(agentTag)
-      if (maker !== undefined && seen?.has(laneTag + number) !== true) maker.listed++
+      const writer = this.#writers.get(agentTag)
+      if (writer !== undefined && seen?.has(laneTag + number) !== true) writer.listed++
       seen?.add(laneTag + number)
     }
   }
 
-  /** Without a proof, an agent with other endpoints, or of which nothing is to be seen, may have another storage. */
-  #isOnThisStorage({ agent, listed }: Maker): boolean {
+  /** Whether an agent is known to put into the listed storage: the listing has some of its names, or markers have proved it. */
+  #isOnThisStorage({ agent, listed }: Writer): boolean {
     const { sharers, uris } = this.#op
     if (agent === this.#stage.context.agent) return true
     if (sharers?.includes(agent) === false) return false
     return listed > 0 || uris.every((uri) => agentsAt(uri, this.#stage).includes(agent))
   }
 
-  /**
-   * Returns how many objects are missing at least; 0 or less if none is known to be. Any of them may be among the names that a sample has
-   * left out.
-   */
+  /** Returns how many objects are surely missing; 0 or less if none. An unlisted object may also be deleted, or left out of a sample. */
   countMissing(): number {
-    const { found, listing } = this.#all
-    const unlisted = this.#here.reduce((sum, { count, listed }) => sum + Math.max(0, count - listed), 0)
-    return unlisted - this.#deletedHere() - (found - listing.count)
+    const { found, listing } = this.#matches
+    const unlisted = this.#writersHere.reduce((sum, { count, listed }) => sum + Math.max(0, count - listed), 0)
+    const leftOutOfSample = found - listing.count
+    return unlisted - this.#deletedHere() - leftOutOfSample
   }
 
   /** Names the puts of this agent that the listing lacks. A listing that is only a sample can't tell. */
   absent(): Absent {
     const { acknowledged, reader } = this.#stage
-    const { found, listing } = this.#all
+    const { listing } = this.#matches
     const entries = [...new Set(acknowledged?.lanes.map(({ op }) => op))].filter((put) => findsAll(this.#op, put))
-    if (acknowledged === undefined || entries.length === 0 || found > listing.count) return { count: 0, examples: [] }
+    if (acknowledged === undefined || entries.length === 0 || isSample(this.#matches)) return { count: 0, examples: [] }
 
     const lanes = acknowledged.lanes.filter(({ op }) => entries.includes(op))
     const call = new RollCall(new OwnPuts({ ...acknowledged, lanes }))
@@ -132,8 +137,8 @@ export class ListedPuts {
   /** Returns a few puts of this agent that object storage lists with another size than was put. */
   withWrongSizes(): WrittenObject[] {
     const { acknowledged, reader } = this.#stage
-    const { listing } = this.#all
-    // A listing keeps a size of 0 as unknown. So that only counts if the listing has other sizes.
+    const { listing } = this.#matches
+    // A listing stores both an unknown size and a size of 0 as -1. So -1 is only taken for 0 if the listing has other sizes.
     const hasSizes = this.#op.uris.every(isRemote) && new Float64Array(listing.sizes).some((size) => size > 0)
     if (acknowledged === undefined || !hasSizes) return []
 
@@ -149,66 +154,65 @@ export class ListedPuts {
   }
 
   /**
-   * The most that deletes explain. If another agent has put 20 and deleted 5, and none is to be seen, those 5 explain nothing here: it
-   * has another storage, or its own objects have used up 20 deletes.
+   * Returns how many objects the plan's deletes may have taken from this storage. An agent that has no name in the listing may have a
+   * storage of its own, so its deletes count against its own puts first. If it has put 20 and deleted 25, only 5 count here.
    */
   #deletedHere(): number {
     const deleted = sumByAgent(this.#tally.deleted.values())
-    const unseen = this.#makers.values().filter((maker) => maker.listed === 0 && !this.#here.includes(maker))
+    const unseen = this.#writers.values().filter((writer) => writer.listed === 0 && !this.#writersHere.includes(writer))
     const elsewhere = unseen.reduce((sum, { agent, count }) => sum + Math.min(count, deleted.get(agent) ?? 0), 0)
     return Math.min(this.#tally.deletedMax, totalOf(deleted) - elsewhere)
   }
 
-  /** The makers that have exactly the names of their reports. Some names of the others may be from an earlier run with the same ID. */
-  #completeMakers(): readonly Maker[] {
-    const { found, listing } = this.#all
-    if (found > listing.count) return []
-    if (this.#tally.deletedMax === 0) return this.#here.filter(({ count, listed }) => listed === count)
+  /** The writers whose listed names add up to their reports. Names of other writers may be from an earlier run with the same ID. */
+  #completeWriters(): readonly Writer[] {
+    if (isSample(this.#matches)) return []
+    if (this.#tally.deletedMax === 0) return this.#writersHere.filter(({ count, listed }) => listed === count)
 
-    const unlisted = this.#here.reduce((sum, { count, listed }) => sum + count - listed, 0)
-    return unlisted === this.#deletedHere() ? this.#here : []
+    const unlisted = this.#writersHere.reduce((sum, { count, listed }) => sum + count - listed, 0)
+    return unlisted === this.#deletedHere() ? this.#writersHere : []
   }
 
-  /**
-   * Adds the sizes that gets of whole objects must find to a part of the listing. They also save the request that finds the end of a file.
-   */
+  /** Adds the sizes that gets of whole objects must find to a part of the listing. They also save the request that finds a file's end. */
   withSizes(share: Listing): Listing {
     const op = this.#op
     const { work, context, acknowledged } = this.#stage
-    const trustsNames = acknowledged !== undefined && context.isNewRun === true
-    const isKnown = work.checksPuts !== false && (trustsNames || this.#makers.size > 0)
+    // No earlier run has this ID, and nothing but the storage can have changed the puts since.
+    const areUntouched = context.isNewRun === true && acknowledged !== undefined
+    const isKnown = work.checksPuts !== false && (areUntouched || this.#writers.size > 0)
     if (op.op !== 'get' || blockOf(op) > 0 || !isKnown) return share
 
-    const { sizes } = this.#expectedIn(share, trustsNames)
+    const { sizes } = this.#expectedIn(share, areUntouched ? 'all writers' : 'complete writers')
     return { ...share, ...(sizes && { sizes }) }
   }
 
   /** Adds to a part of the listing what verified reads must find. */
   withExpected(share: Listing): Listing {
-    return { ...share, ...this.#expectedIn(share, this.#stage.context.isNewRun === true) }
+    const hasUniqueId = this.#stage.context.isNewRun === true
+    return { ...share, ...this.#expectedIn(share, hasUniqueId ? 'all writers' : 'complete writers') }
   }
 
-  /** `trustsNames`: each name with this plan's tag has what the plan has put. Otherwise only those of complete makers do. */
-  #expectedIn(share: Listing, trustsNames: boolean): Pick<Listing, 'mayBeForeign' | 'sizes'> {
+  /** Works out sizes from the names. `trusted`: whose names surely stand for this plan's puts. Other objects keep their listed size. */
+  #expectedIn(share: Listing, trusted: 'all writers' | 'complete writers'): Pick<Listing, 'mayBeForeign' | 'sizes'> {
     const { context } = this.#stage
-    const complete = new Set(this.#completeMakers().map(({ agent }) => putNames(context, agent).agentTag))
-    const makers = this.#op.op === 'get' ? makersFor(this.#op, this.#stage, context) : []
-    const specs = joinedSizes(makers.map(({ sizes }) => sizes))
+    const complete = new Set(this.#completeWriters().map(({ agent }) => putNames(context, agent).agentTag))
+    const putEntries = this.#op.op === 'get' ? makersFor(this.#op, this.#stage, context) : []
+    const specs = joinedSizes(putEntries.map(({ sizes }) => sizes))
 
     const names = new ListedNames(share)
     const sizes = new Float64Array(new SharedArrayBuffer(8 * share.count))
-    let mayBeForeign = !trustsNames
+    let mayBeForeign = trusted !== 'all writers'
     for (let at = 0; at < share.count; at++) {
       const name = this.#nameAt(names, at)
-      const isOwn = name !== undefined && (trustsNames || complete.has(name.agentTag))
+      const isOwn = name !== undefined && (trusted === 'all writers' || complete.has(name.agentTag))
       mayBeForeign ||= name === undefined
       sizes[at] = (isOwn ? sizeByName(name, specs, context) : null) ?? names.sizeOf(at)
     }
-    return { mayBeForeign, ...(makers.length > 0 && { sizes: sizes.buffer }) }
+    return { mayBeForeign, ...(putEntries.length > 0 && { sizes: sizes.buffer }) }
   }
 }
 
-/** The number of the lane tells the entry: see `laneNumber` in lanes/load/picker.ts. */
+/** Returns the size that the put of this name had; null if unknown. `lane` modulo the number of entries is the put's entry: see `laneNumber`. */
 function sizeByName(
   { laneTag, sequence, lane, number }: OwnName,
   specs: PutSizes,

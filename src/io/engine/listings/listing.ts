@@ -132,9 +132,7 @@ export async function forEachInSlices<T>(
   }
 }
 
-/**
- * Packs paths into a Listing in shared memory, which lanes in other threads can read. Throws IoError BAD_WORK if they take more than 2 GiB.
- */
+/** Packs paths into a Listing in shared memory, for lanes in other threads. Throws IoError BAD_WORK if they take more than 2 GiB. */
 export async function packNames(bases: readonly string[], names: readonly Kept[]): Promise<Listing> {
   // Names that aren't UTF-8 take up to 3 times their bytes by this count.
   const length = names.reduce((sum, { path }) => sum + Buffer.byteLength(path), 0)

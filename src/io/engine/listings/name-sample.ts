@@ -11,14 +11,11 @@ import { encodeName } from '../../system/names.ts'
 /** The sample grows to this many times its size before the highest hashes are thrown out. */
 const SLACK = 1.25
 const TEXT_BYTES_MAX = 2 ** 31
+const BYTES_PER_CHAR_MAX = 3
 const ASCII_MAX = 0x7f
-/** Positions in the row of a name. */
+/** Each kept name has a row of numbers in `#rows`. START and END are its bytes in `#text`. BASE is the index of the folder that showed it. */
 const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, HASH: 4, LENGTH: 5 } as const
 
-/**
- * Collects the names of a listing, and keeps an even sample of at most `most` of them. The sample depends only on the names and the seed,
- * so all agents keep the same.
- */
 export class NameSample {
   readonly #most: number
   readonly #seed: number
@@ -29,8 +26,8 @@ export class NameSample {
   #textBytes = 0
   #rows = new Float64Array(64 * ROW.LENGTH)
   #count = 0
-  /** Names with this hash or a higher one have lost already. */
-  #losingHash = Number.POSITIVE_INFINITY
+  /** Names with this hash or a higher one aren't in the sample. Infinite as long as all names fit. */
+  #hashLimit = Number.POSITIVE_INFINITY
 
   /**
    * `isDistinct`: a name that several bases show counts once, and the result is sorted by names alone. So a name has the same position on
@@ -44,7 +41,8 @@ export class NameSample {
 
   /** The number of names. If only a sample is left, bases count once if they have shown exactly the same names. */
   get found(): number {
-    if (!Number.isFinite(this.#losingHash)) return this.#count
+    const hasAllNames = !Number.isFinite(this.#hashLimit)
+    if (hasAllNames) return this.#count
 
     const counts = new Map<string | number, number>()
     this.#added.forEach(({ count, checksum }, base) => {
@@ -58,19 +56,16 @@ export class NameSample {
     return this.#textBytes + 8 * ROW.LENGTH * this.#count
   }
 
-  /**
-   * Adds a name that was listed under the base with this index. `size`: -1 if it isn't known. Throws IoError BAD_WORK if the names take
-   * more than 2 GiB.
-   */
+  /** Adds a name that was listed under the base with this index. `size`: -1 if unknown. Throws IoError BAD_WORK above 2 GiB of names. */
   add(path: string, base: number, size: number): void {
     const hash = hashOf(path, this.#isDistinct ? this.#seed : this.#seed + base)
     this.#added[base] ??= { count: 0, checksum: 0 }
     const added = this.#added[base]
     added.count++
     added.checksum = (added.checksum + hash) | 0
-    if (hash >= this.#losingHash) return
+    if (hash >= this.#hashLimit) return
 
-    this.#makeRoom(3 * path.length)
+    this.#makeRoom(BYTES_PER_CHAR_MAX * path.length)
     const start = this.#textBytes
     this.#textBytes += writeName(path, this.#text, start)
 
@@ -108,19 +103,19 @@ export class NameSample {
     return this.#rows[ROW.LENGTH * index + field] as number
   }
 
-  /** Throws out the highest hashes. The others keep their order. */
+  /** Keeps the `most` names with the lowest hashes, and moves them to the front of the text and the rows. They keep their order. */
   #thin(): void {
     const count = this.#count
     if (this.#isDistinct) this.#markRepeats()
     else if (count <= this.#most) return
 
     const hashes = new Float64Array(count).map((_, index) => this.#field(index, ROW.HASH))
-    this.#losingHash = Math.min(this.#losingHash, hashes.sort()[this.#most] ?? Number.POSITIVE_INFINITY)
+    this.#hashLimit = Math.min(this.#hashLimit, hashes.sort()[this.#most] ?? Number.POSITIVE_INFINITY)
     this.#count = 0
     this.#textBytes = 0
 
     for (let index = 0; index < count; index++) {
-      if (this.#field(index, ROW.HASH) >= this.#losingHash) continue
+      if (this.#field(index, ROW.HASH) >= this.#hashLimit) continue
       const start = this.#textBytes
       this.#textBytes = this.#copyName(index, this.#text, start)
 
@@ -131,7 +126,7 @@ export class NameSample {
     }
   }
 
-  /** Of equal names, all but one get a hash that always loses. A second hash chooses that one, so each base keeps about as many names. */
+  /** Of equal names, all but one get an infinite hash, which `#thin` drops. A second hash chooses the winner, so bases keep equal shares. */
   #markRepeats(): void {
     const winners = new Map<number, number>()
     for (let index = 0; index < this.#count; index++) {
@@ -173,10 +168,7 @@ export class NameSample {
     return endOfA - inA - (endOfB - inB)
   }
 
-  /**
-   * Returns the kept names as a Listing. `sorts`: by base and bytes; otherwise the names stay in the order in which they were added. `beat`
-   * is called while it works.
-   */
+  /** Returns the kept names as a Listing. `sorts`: by base and bytes, instead of as they were added. It calls `beat` while it works. */
   finish(bases: readonly string[], sorts: boolean, beat: () => void): Listing & { readonly sizes: SharedArrayBuffer } {
     this.#thin()
     const count = this.#count
@@ -212,7 +204,7 @@ function writeName(path: string, into: Buffer, start: number): number {
   return path.length
 }
 
-/** 52 bits, so that two of 100 million names hardly ever have the same hash at the edge of the sample. */
+/** Joins two hashes like FNV into 32 + 20 bits, so that two of 100 million names hardly ever have the same hash at the edge of the sample. */
 function hashOf(path: string, seed: number): number {
   let high = mix32(seed) | 0
   let low = ~high

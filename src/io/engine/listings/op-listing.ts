@@ -31,7 +31,7 @@ import { ListedPuts } from './listed-puts.ts'
 import { type ListAccess, openReader, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 import type { Absent } from './roll-call.ts'
-import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
+import { isSample, type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
 
 export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'>, KnownPuts {
   /** No agent begins its load before all have listed. */
@@ -102,16 +102,17 @@ function isOrdered(op: WorkloadOp, work: ExecuteWork): boolean {
   return isDivided(op, work) || work.jobs !== undefined || work.pathSelection !== 'random' || work.ops.some(takesAway)
 }
 
-/** What decides about a listing. */
+/** What an op needs to have listed: its path, or a range of prepared objects whose state is unknown. */
 export type Asked = RangeToList | (Pick<PathToList, 'op'> & Partial<PathToList>)
+
+const isRange = (asked: Asked): asked is RangeToList => 'set' in asked
 
 /** Returns the key under which an op's listing is kept. It is the same for ops that can use the same listing. */
 export function listingKey(asked: Asked, work: ExecuteWork): string {
   const { op } = asked
-  const names =
-    'set' in asked
-      ? [asked.set, asked.all.count, numberAt(asked.all, 0)]
-      : [op.uris, op.pattern, asked.onlyPuts === true, isOrdered(op, work), op.skew !== undefined, linksOf(op, work)]
+  const names = isRange(asked)
+    ? [asked.set, asked.all.count, numberAt(asked.all, 0)]
+    : [op.uris, op.pattern, asked.onlyPuts === true, isOrdered(op, work), op.skew !== undefined, linksOf(op, work)]
   return JSON.stringify([names, isDivided(op, work), profileOf(op, work), work.store])
 }
 
@@ -134,7 +135,7 @@ export function queryOf(
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
     wantsSizes: wantsSizes(op, work) || checksSizes(op, job),
   }
-  if ('set' in asked) {
+  if (isRange(asked)) {
     const collection = collectionOf(asked.set, agentFolder(work.sharing, context.agent))
     const pattern = collection.layout.depth === 0 ? `${commonStart(collection)}*` : '**'
     const uris = collection.bases.map((base) => base + pattern)
@@ -173,7 +174,7 @@ export function foldersFor(asked: Asked, work: ExecuteWork, objects: Listed['obj
 
 /** Returns the items of `toList` that name a path, and leaves out the ranges of prepared objects. */
 export function pathsIn({ toList }: Pick<ListJob, 'toList'>): PathToList[] {
-  return toList.filter((one): one is PathToList => !('set' in one))
+  return toList.filter((one): one is PathToList => !isRange(one))
 }
 
 /** Returns the entries that delete what their paths match. */
@@ -187,10 +188,7 @@ export async function listAll(task: ListTask): Promise<Listed> {
   return await listWith(reader, task)
 }
 
-/**
- * Lists what a workload's ops need and isn't known yet. Returns this agent's share of the objects for each op, with warnings such as about
- * missing objects.
- */
+/** Lists what a workload's ops need and isn't known yet. Returns this agent's share for each op, with warnings such as missing objects. */
 export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): Promise<Listed> {
   const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
   const deletes = deletesIn(task.job)
@@ -218,7 +216,7 @@ function withPutsChecked(share: Listing, wanted: ToList, lister: Lister): Listin
   const noteMissing = (count: number): void => {
     if (count > 0 && startsTogether) warnings.push(causeOf('OBJECTS_MISSING', { uri: op.uris.join(', '), count }))
   }
-  if ('set' in wanted) {
+  if (isRange(wanted)) {
     if (wanted.missingMax !== null) noteMissing(wanted.all.count - wanted.missingMax - all.found)
     return share
   }
@@ -231,6 +229,7 @@ function withPutsChecked(share: Listing, wanted: ToList, lister: Lister): Listin
   return work.verify ? puts.withExpected(share) : puts.withSizes(share)
 }
 
+/** Returns all files or folders that an op works on, and notes the warnings of their listing. Empty for the op of another agent. */
 function matchesFor(wanted: ToList, lister: Lister): Matches {
   const { work, context, objects } = lister
   const { op } = wanted
@@ -239,7 +238,7 @@ function matchesFor(wanted: ToList, lister: Lister): Matches {
   const files = objects.get(listingKey(wanted, work)) as ListedObjects
   const all = op.op === 'rmdir' ? madeFolders(op, lister) : (foldersFor(wanted, work, objects) ?? files)
   if (op.op !== 'rmdir') lister.warnings.push(...files.warnings)
-  if (all.found > all.listing.count) {
+  if (isSample(all)) {
     lister.warnings.push(
       causeOf('LISTING_SAMPLED', { uri: op.uris.join(', '), found: all.found, used: all.listing.count }),
     )
@@ -247,18 +246,20 @@ function matchesFor(wanted: ToList, lister: Lister): Matches {
   return all
 }
 
+/** Returns this agent's share of an op's matches, with their sizes if the lanes need them. */
 async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Listing> {
   const { work } = lister
   const { op } = wanted
   const { listing } = all
   const reader = withProfile(lister.reader, profileOf(op, work))
   const isSpread = spreadsLanes(wanted, listing, lister)
-  if (!('set' in wanted) && usesFolders(wanted, lister)) {
+  if (!isRange(wanted) && usesFolders(wanted, lister)) {
     return { ...partOf(listing, shareOfFolders(wanted, all, lister), reader), isDealt: true, isSpread }
   }
 
-  const { numbers, isDealt = false } =
-    'set' in wanted ? { numbers: await shareOfRange(wanted, listing, reader) } : shareOfFiles(wanted, all, lister)
+  const { numbers, isDealt = false } = isRange(wanted)
+    ? { numbers: await shareOfRange(wanted, listing, reader) }
+    : shareOfFiles(wanted, all, lister)
   const needsSizes = hasBlocksAsItems(op, work) || isPacedBySize(op, work)
   if (needsSizes) await findSizes(listing, numbers, reader)
 
@@ -269,8 +270,8 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
 /** Whether the entry uses each name once, and some are in the folders of lanes. A training shuffles its samples among all agents. */
 function spreadsLanes(wanted: ToList, listing: Listing, { work, reader }: Lister): boolean {
   const usesEachOnce = work.isEpoch === true || OPERATIONS[wanted.op.op].maker !== undefined
-  if ('set' in wanted || !usesEachOnce || work.pace !== undefined) return false
-  // Most listings have no such name, and this is much quicker than decoding each one.
+  if (isRange(wanted) || !usesEachOnce || work.pace !== undefined) return false
+  // The folder of a lane ends with `_d/`. Most listings have none, and this search is much quicker than decoding each name.
   if (!Buffer.from(listing.text).includes('_d/')) return false
 
   const names = new ListedNames(listing)
@@ -305,7 +306,7 @@ async function shareOfRange(
   })
 }
 
-/** `areWhole`: no listing that divides these names is a sample, or has links, which only some entries follow. */
+/** Describes a listing for dividing it among agents. `areWhole`: no listing of a competing entry is a sample or has links. */
 function foundIn(wanted: PathToList, listing: Listing, areWhole: boolean, lister: Lister): Found {
   const { work, context, putShards, reader, startsTogether } = lister
   const names = new ListedNames(listing)
@@ -322,10 +323,11 @@ function foundIn(wanted: PathToList, listing: Listing, areWhole: boolean, lister
 function shareOfFiles(wanted: PathToList, { listing }: Matches, lister: Lister): ReturnType<typeof listedShare> {
   const { work, context, objects } = lister
   const rivals = rivalsOf(wanted.op, pathsIn(lister), work, context)
-  const areWhole = (rivals.length === 0 ? [] : pathsIn(lister)).every((one) => {
+  const isWhole = (one: PathToList): boolean => {
     const theirs = objects.get(listingKey(one, work))
     return theirs === undefined || (theirs.found === theirs.listing.count && !theirs.hasLinks)
-  })
+  }
+  const areWhole = rivals.length === 0 || pathsIn(lister).every(isWhole)
   return listedShare(foundIn(wanted, listing, areWhole, lister), rivals)
 }
 
@@ -333,7 +335,10 @@ function usesFolders(wanted: PathToList, { work, objects }: Lister): boolean {
   return wanted.op.op === 'rmdir' || foldersFor(wanted, work, objects) !== undefined
 }
 
-/** Each folder of a mkdir is used once, whether the agents share a file system or each sees only its own. Throws IoError NO_OBJECTS. */
+/**
+ * Returns the positions of the listed folders that this agent works on. They are divided among the entries that use folders, and then
+ * among the agents, whether those share a file system or each sees only its own. Throws IoError NO_OBJECTS.
+ */
 function shareOfFolders(wanted: PathToList, { listing }: Matches, lister: Lister): number[] {
   const { work, context } = lister
   const { op } = wanted
@@ -343,19 +348,19 @@ function shareOfFolders(wanted: PathToList, { listing }: Matches, lister: Lister
   const users = pathsIn(lister).filter(
     (one) => one === wanted || (performersAmong(context.agents, one.op).length > 0 && usesFolders(one, lister)),
   )
-  const isLeft = sideOf(
+  const isOfThisEntry = sideOf(
     op,
     users.map((one) => one.op),
     putNames(context, context.agent).runTag,
   )
   const outer = op.op === 'rename' ? outerFolders(listing) : new Set()
-  const left = allNumbers(listing).filter((number) => {
+  const ofEntry = allNumbers(listing).filter((number) => {
     const path = found.pathOf(number)
-    return !outer.has(path) && isLeft(listing.bases[names.baseOf(number)] + path)
+    return !outer.has(path) && isOfThisEntry(listing.bases[names.baseOf(number)] + path)
   })
-  if (op.op !== 'rmdir' && !isDivided(op, work)) return left
+  if (op.op !== 'rmdir' && !isDivided(op, work)) return ofEntry
 
-  const { own, unseen } = dealByNames(found, left)
+  const { own, unseen } = dealByNames(found, ofEntry)
   if (unseen !== undefined && unseen !== context.agent && !namesFolders(op)) {
     const fault = `${op.op} has no objects: ${op.uris.join(', ')} matches no folder of ${unseen}`
     throw new IoError('NO_OBJECTS', `${fault}. With shift, all agents must make their folders in one file system`)
@@ -363,6 +368,7 @@ function shareOfFolders(wanted: PathToList, { listing }: Matches, lister: Lister
   return own
 }
 
+/** Returns a new listing with the names at these positions. */
 function partOf(listing: Listing, numbers: readonly number[], { beat }: Reader): ListedObjects['listing'] {
   const names = new ListedNames(listing)
   const part = new NameSample(numbers.length, 0)
@@ -385,6 +391,7 @@ function madeFolders(op: WorkloadOp, { work, context, reader }: Lister): Matches
     const start = prefix + (work.sharing === 'isolated' ? agentTag : runTag)
     try {
       const dirs = store instanceof FileStore ? store.foldersCalled(start, '', reader.beat) : []
+      // The folder of a lane ends with `d/`, and comes from a put.
       for (const dir of dirs) if (!dir.endsWith('d/')) sample.add(dir.slice(0, -1), base, -1)
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') throw error

@@ -26,8 +26,9 @@ export const UNREADABLE_MAX = 2
 /** The pages of a listing in which a sample is looked for. */
 const PAGES_MAX = 8
 
-/** The objects that a sample reads, and that are asked for if many are suspect. */
+/** The number of objects that a sample reads. */
 export const SAMPLED = 16
+/** If many objects seem lost or damaged, only this many are asked for again. */
 export const ASKED_MAX = 8
 
 export interface Question {
@@ -103,7 +104,7 @@ function readsEnds({ object, reads }: Question): boolean {
   return reads === 'sample' && object.size > WHOLE_BYTES_MAX
 }
 
-/** If the put may have used any of several endpoints, the best answer counts. */
+/** Asks for one object at each endpoint that its put may have used. The best answer counts: right, unreadable, damaged, or else missing. */
 export async function ask(question: Question, reader: Reader, pools: ContentPools): Promise<ReadBack> {
   const answers: ReadBack[] = []
   for (const folder of question.object.folders) {

@@ -1,4 +1,7 @@
-/** Lists the objects of several paths, and reads each place only once for all of them. It blocks the thread while it reads folders. */
+/**
+ * Lists the objects of several queries, and reads each place only once for all of them. A walk is one pass through a folder or a bucket
+ * prefix. Each query has a Collector, which sees all names of a walk and keeps those that match. It blocks the thread while it reads folders.
+ */
 
 import { realpathSync, statSync } from 'node:fs'
 import { relative } from 'node:path'
@@ -38,9 +41,9 @@ export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
   readonly sorts: boolean
   /** See `NameSample`. Default: no. */
   readonly isDistinct?: boolean
-  /** Tells the folders that this run has made. Without it, no folders are collected. */
+  /** The start of the names of this run's puts and folders. Without it, no folders are collected. */
   readonly runTag?: string
-  /** Puts of the run also match as if they weren't in one of this many shards, or in the folder of a lane. Default: 1. */
+  /** The number of subfolders (shards) over which puts are spread. A put also matches without its shard or its lane's folder. Default: 1. */
   readonly putShards?: number
   /** Of the names with the run's tag, it only wants those that have this one. */
   readonly agentTag?: string
@@ -50,7 +53,7 @@ export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
   readonly only?: { readonly set: PreparedSet; readonly numbers: Selection }
   /** A link to a file in these places stands for that file; null leaves all links out. */
   readonly linksTo: Containment | null
-  /** Only object storage has them in its listings. */
+  /** Keep the objects' sizes. Only object storage has them in its listings. */
   readonly wantsSizes: boolean
 }
 
@@ -60,6 +63,8 @@ export interface Matches {
   /** Number of matching objects. Larger than `listing.count` if only a sample was kept. */
   readonly found: number
 }
+
+export const isSample = ({ found, listing }: Matches): boolean => found > listing.count
 
 export interface ListedObjects extends Matches {
   /** Only if the path matches no file, but folders: see work/objects/folder-paths.ts. */
@@ -72,17 +77,14 @@ export interface ListedObjects extends Matches {
 
 export interface Survey {
   readonly queries: readonly Query[]
-  /** Those of later stages, the earliest first. They are answered if their places are read anyway, as far as they fit in `spareBytes`. */
+  /** The queries of later stages, the earliest first. They are answered if their places are read anyway, as far as they fit in `spareBytes`. */
   readonly later: readonly Query[]
   readonly spareBytes: number
-  /** For samples. */
+  /** Chooses the names that a sample keeps. */
   readonly seed: number
 }
 
-/**
- * Lists the objects that match each query, and returns them by the query's key. Each folder is read once for all queries of a tenant.
- * Missing folders have no objects.
- */
+/** Lists the objects that match each query, and returns them by the query's key. Missing folders have no objects. */
 export async function survey(all: Survey, reader: Reader): Promise<Map<string, ListedObjects>> {
   // Other credentials may see other objects, so tenants share no listing.
   const byProfile = Map.groupBy(all.queries, ({ profile }) => profile)
@@ -182,12 +184,13 @@ function covers(walk: Pattern, pattern: Pattern): boolean {
   return (localPath(walk.folder) ?? walk.folder) === (localPath(pattern.folder) ?? pattern.folder)
 }
 
-/** One of a query's patterns in a walk. `lead`: the path from the folder of the walk to its own. */
+/** A query's pattern that the current walk covers. `base`: its index in the query. `lead`: the path from the walk's folder to its own. */
 interface Sought extends Pattern {
   readonly base: number
   readonly lead: string
 }
 
+/** Collects the files that match one query. Until the first file matches, it also collects matching folders. */
 class Collector {
   readonly query: Query
   readonly sample: NameSample
@@ -196,7 +199,7 @@ class Collector {
   /** By base, like `#patterns`. */
   readonly #folderPatterns: readonly FolderPattern[]
   /** Links that were left out, by folder. */
-  readonly #skipped = new Map<string, { count: number; example: string }>()
+  readonly #skippedLinks = new Map<string, { count: number; example: string }>()
   readonly #wants: ReturnType<typeof filterOf>
   readonly #putFolders: PutFolders | null
   #sought: readonly Sought[] = []
@@ -226,6 +229,7 @@ class Collector {
     })
   }
 
+  /** Whether the walk must enter a subfolder for this query. `dir` ends with a slash. */
   mayMatchIn(dir: string): boolean {
     const mayHavePuts = this.#putFolders !== null && isPutFolder(dir, this.#putFolders)
     if (mayHavePuts && this.#sought.some(({ rest }) => rest.allowsStart(parentFolderOf(dir)))) return true
@@ -280,8 +284,8 @@ class Collector {
         continue
       }
 
-      const { count = 0, example = link } = this.#skipped.get(folder) ?? {}
-      this.#skipped.set(folder, { count: count + 1, example })
+      const { count = 0, example = link } = this.#skippedLinks.get(folder) ?? {}
+      this.#skippedLinks.set(folder, { count: count + 1, example })
     }
   }
 
@@ -297,7 +301,7 @@ class Collector {
       ...matchesIn(this.sample),
       ...(hasOnlyFolders ? { folders: matchesIn(this.#folders) } : {}),
       hasLinks: this.#hasLinks,
-      warnings: [...this.#skipped].map(([uri, skipped]) => causeOf('LINKS_SKIPPED', { uri, ...skipped })),
+      warnings: [...this.#skippedLinks].map(([uri, skipped]) => causeOf('LINKS_SKIPPED', { uri, ...skipped })),
     }
   }
 }

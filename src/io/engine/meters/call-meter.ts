@@ -1,4 +1,4 @@
-/** Measures operations that run on the main thread, with the counters that lanes use. */
+/** Times reads and writes that run on the main thread, with the counters that lanes use. It reports progress, and builds the stage's result. */
 
 import { IoError } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
@@ -61,9 +61,11 @@ export type LeaveOut = (ms: number) => void
 /** Timers may fire this much too early, ms. */
 const EARLY_MS = 2
 
-/** `call`: what it counts as; missing if it is no call to the storage. `ops`: what has to wait for it. */
+/** Something that is being waited for. */
 interface Running {
+  /** What it counts as. Missing if it isn't a call to the storage. */
   readonly call?: Op
+  /** The kinds of operations that it holds up. */
   readonly ops: readonly Op[]
   readonly since: number
   /** At a fixed rate: how long it had waited for a free lane before that. Its latency includes this, and no pause does. */
@@ -72,9 +74,6 @@ interface Running {
   readonly isAfterLoad?: boolean
 }
 
-/**
- * Times reads and writes that run on the main thread, reports their progress, and builds a stage result with latencies, errors and pauses.
- */
 export class CallMeter {
   /** Progress tells commands that the load has begun, so there is none before that. */
   isReporting = true
@@ -85,8 +84,8 @@ export class CallMeter {
   readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0, heldUp: 0 } }
   readonly #running = new Set<Running>()
   readonly #succeededAt = { read: 0, write: 0 }
-  /** The time and the successes of the load, once no more operations begin. */
-  #load: { readonly seconds: number; readonly ops: number } | null = null
+  /** The time and the successes of the load. Null until `endLoad`. */
+  #endedLoad: { readonly seconds: number; readonly ops: number } | null = null
   #meter: StageMeter
   #startedAt: number
 
@@ -116,11 +115,11 @@ export class CallMeter {
 
   /** Notes that no operation begins from now on. One that hung while others succeeded stays an outage, and starts no pause. */
   endLoad(): void {
-    this.#load ??= { seconds: (now() - this.#startedAt) / 1000, ops: totalsOf([this.#board]).ops }
+    this.#endedLoad ??= { seconds: (now() - this.#startedAt) / 1000, ops: totalsOf([this.#board]).ops }
   }
 
   get #isOver(): boolean {
-    return this.#load !== null
+    return this.#endedLoad !== null
   }
 
   /**
@@ -128,8 +127,8 @@ export class CallMeter {
    * load of 10 s, and 4 more up to 2 s later, the measured time is 10.04 s instead of 12 s.
    */
   #measuredSeconds(wholeSeconds: number): number {
-    if (this.#load === null || this.#load.ops === 0) return wholeSeconds
-    return Math.min(wholeSeconds, (this.#load.seconds * totalsOf([this.#board]).ops) / this.#load.ops)
+    if (this.#endedLoad === null || this.#endedLoad.ops === 0) return wholeSeconds
+    return Math.min(wholeSeconds, (this.#endedLoad.seconds * totalsOf([this.#board]).ops) / this.#endedLoad.ops)
   }
 
   #start(): StageMeter {
@@ -155,8 +154,11 @@ export class CallMeter {
   }
 
   /**
-   * Runs `perform`, and counts its latency or its failure. A `check` is a read. While it hangs or fails, so does the write that waits for
-   * it. `cold` writes aren't part of the rate. `waitedMs`: its wait for a free lane, which its latency includes.
+   * Runs `perform`, and counts its latency or its failure. `waitedMs`: its wait for a free lane, which its latency includes. Beside `read`
+   * and `write`, there are two special kinds:
+   *
+   * - `check`: a read that a write waits for. While it hangs or fails, that write counts as hanging or failing too.
+   * - `cold`: a write whose success is in neither the rate nor the latencies.
    */
   readonly measure = async <T>(
     kind: Op | 'check' | 'cold',
@@ -188,8 +190,8 @@ export class CallMeter {
       if (kind === 'check') this.#counts.write.heldUp++
       this.#recorder.failure(ON_BOARD[op], size)
       const ms = now() - running.since
-      if (isUnanswered(error) || ms >= timeoutMs - EARLY_MS)
-        this.#recorder.unanswered(ON_BOARD[op], size, (waitedMs + ms) * 1e6)
+      const hadNoAnswer = isUnanswered(error) || ms >= timeoutMs - EARLY_MS
+      if (hadNoAnswer) this.#recorder.unanswered(ON_BOARD[op], size, (waitedMs + ms) * 1e6)
       this.#errors.add(op, error, { describe: () => folder + name }, new ObjectRef())
       throw error
     } finally {
@@ -216,11 +218,13 @@ export class CallMeter {
     return await needed.finally(() => this.#running.delete(running))
   }
 
+  /** Returns the counts of one kind of operation, from which pauses are found. */
   #activityOf(op: Op): Activity {
     // After the load, nothing else succeeds beside a slow call. So an answer after 3 s would look like a pause of the whole storage.
     const watched = [...this.#running].filter(({ isAfterLoad, since }) => !isAfterLoad || now() - since >= HUNG_MS_MIN)
     const starts = watched.flatMap(({ ops, since }) => (ops.includes(op) ? since : []))
     const oldestAt = starts.length === 0 ? 0 : Math.max(this.#startedAt, Math.min(...starts))
+    // A call that hung while others still succeeded is an outage, so it must not start a pause after the load.
     const waiting = this.#isOver ? starts.filter((since) => this.#succeededAt[op] - since <= PAUSE_MS_MIN) : starts
     return { op, ...this.#counts[op], bytes: 0, waiting: waiting.length, oldestAt }
   }

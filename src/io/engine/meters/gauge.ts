@@ -1,4 +1,9 @@
-/** Adds up the boards of all lanes of a stage, for progress while they work and for the result at the end. */
+/**
+ * Adds up the boards of all lanes of a stage, for progress while they work and for the result at the end.
+ *
+ * A board's `head` has the counters of its lane. Each pair of a result row and a size bucket has a key, `row * BUCKETS + bucket`. Once a key
+ * is used, `slotOf[key]` is its slot, counted from 1. A slot has sums in `sums`, and a histogram in `fine`, which a thread's lanes share.
+ */
 
 import { sum } from '../../../shared/numbers.ts'
 import { BUCKET_LABELS, BUCKETS } from '../../../work/objects/sizes.ts'
@@ -86,8 +91,9 @@ export function measuredSeconds(boards: readonly Board[], durationMs: number | n
     Math.max(0, (head[HEAD.MEASURED_UNTIL] || endedAt) - (head[HEAD.MEASURED_AT] ?? 0)),
   )
   const { ops, errors } = totalsOf(boards)
-  const late = headSum(boards, HEAD.LATE_SHARE)
-  const growth = late === 0 ? 1 : (ops + errors) / (ops + errors - late)
+  // If half of the last of 10 operations came after the stage's time, only 9.5 were done in it. So the time grows by 10 / 9.5.
+  const lateOps = headSum(boards, HEAD.LATE_SHARE)
+  const growth = lateOps === 0 ? 1 : (ops + errors) / (ops + errors - lateOps)
 
   const measuredAt = headSum(began, HEAD.MEASURED_AT) / began.length
   return Math.max((growth * totalMs) / began.length, provenMs(boards, durationMs, endedAt - measuredAt)) / 1000
@@ -98,9 +104,12 @@ export function measuredSeconds(boards: readonly Board[], durationMs: number | n
  * shown: by what it finished within that time, or by all successes in `wholeMs`. Returns the measured time that gives this rate.
  */
 function provenMs(boards: readonly Board[], durationMs: number | null, wholeMs: number): number {
-  const [{ ops }, after] = [totalsOf(boards), headSum(boards, HEAD.SUCCEEDED_AFTER)]
-  if (after === 0 || durationMs === null) return 0
-  return Math.min(wholeMs, (durationMs * ops) / (ops - after + headSum(boards, HEAD.CARRIED_IN)))
+  const { ops } = totalsOf(boards)
+  const endedAfter = headSum(boards, HEAD.SUCCEEDED_AFTER)
+  if (endedAfter === 0 || durationMs === null) return 0
+
+  const endedWithin = ops - endedAfter + headSum(boards, HEAD.CARRIED_IN)
+  return Math.min(wholeMs, (durationMs * ops) / endedWithin)
 }
 
 /** How long a lane had work on average, without the warm-up. Lanes that haven't ended count until `at`. */
@@ -148,7 +157,8 @@ export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
       const at = (slot - 1) * SUM.LENGTH
       const totalNs = sum(lanes, ({ sums }) => (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0))
       const counts = fine.subarray((slot - 1) * HISTOGRAM_LENGTH, slot * HISTOGRAM_LENGTH)
-      return [{ op: OPS[rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? '', totalNs, counts }]
+      const row = rows[Math.floor(key / BUCKETS)]
+      return [{ op: OPS[row?.op ?? 0] ?? '', totalNs, counts }]
     }),
   )
   return binsByOp(histograms)
@@ -265,6 +275,7 @@ function collectOne(boards: readonly Board[], key: number) {
   const pairs = pairsOf(sumOf(ofThreads))
   // Counted from the histogram, so that both agree: an abandoned lane may have been interrupted between two additions.
   let count = 0 - unanswered
+  // Every second number of `pairs` is a count.
   for (let at = 1; at < pairs.length; at += 2) count += pairs[at] as number
   return { count, bytes, errors, ...unansweredIn(unanswered), totalNs: Math.round(totalNs), pairs, names }
 }

@@ -12,7 +12,7 @@ import { cpuTimesBetween, hostCores } from '../../system/cpu.ts'
 import { type Device, type Disk, readDisks } from './devices.ts'
 import { connectionsOfMounts, interfacesOf, type NetworkHost, THIS_HOST } from './network.ts'
 
-/** What is known about the way to a stage's storage. */
+/** The devices or connections through which a stage reaches its storage. */
 export interface Target {
   /** Null if they aren't known. */
   readonly devices: readonly Device[] | null
@@ -26,7 +26,7 @@ export interface HostReading extends MachineReading {
 }
 
 /** More disks or interfaces are added up as one, so that a row doesn't grow with the host. */
-const APART_MAX = 4
+const SINGLY_MAX = 4
 /** A mount's connections are in a table of all the host's sockets. If they aren't found, it is read again after twice the time, ms. */
 const FIRST_SEARCH_GAP_MS = 1000
 /** Progress takes the reading of the last row, unless that is older than this. */
@@ -41,14 +41,15 @@ export class HostMeter {
   readonly #nfsMountPoints: readonly string[]
   readonly #isLocal: boolean
   /** The interfaces to the target, as found from this many connections. */
-  #found: { readonly connections: number; readonly speeds: ReadonlyMap<string, number | undefined> } = {
+  #interfaces: { readonly connections: number; readonly speeds: ReadonlyMap<string, number | undefined> } = {
     connections: 0,
     speeds: new Map(),
   }
-  #search = { at: 0, gapMs: FIRST_SEARCH_GAP_MS }
+  /** When the connections of mounts may be looked for again, and the wait after that. */
+  #nextSearch = { at: 0, gapMs: FIRST_SEARCH_GAP_MS }
   #latest: HostReading
-  /** The reading up to which progress has told. */
-  #told: HostReading
+  /** The reading at which the last progress report ended. */
+  #lastReported: HostReading
 
   /** Takes the first reading. `clock`: ms. */
   constructor(target: Target = { devices: null }, host: NetworkHost = THIS_HOST, clock: () => number = now) {
@@ -61,7 +62,7 @@ export class HostMeter {
     this.#nfsMountPoints = devices.flatMap((one) => ('protocol' in one && one.protocol === 'NFS' ? one.mountPoint : []))
     this.#isLocal = devices.length > 0 && disks.length === devices.length
     this.#latest = this.read()
-    this.#told = this.#latest
+    this.#lastReported = this.#latest
   }
 
   get latest(): HostReading {
@@ -88,10 +89,11 @@ export class HostMeter {
 
   /** Takes a reading from which progress counts anew. */
   restart(): HostReading {
-    this.#told = this.read()
-    return this.#told
+    this.#lastReported = this.read()
+    return this.#lastReported
   }
 
+  /** Returns what the host has done between two readings. Only the interfaces that carry the load are included. */
   between(before: HostReading, after: HostReading): Pick<PerfSample, 'cpu' | 'machine'> {
     const times = cpuTimesBetween(before.anyCores, after.anyCores)
     const cpu = times && { user: perMille(times.user), system: perMille(times.system), iowait: perMille(times.iowait) }
@@ -116,8 +118,8 @@ export class HostMeter {
   recent(): StageProgress['host'] {
     const seconds = this.#clock() / 1000
     const isOld = seconds - this.#latest.atSeconds > RECENT_SECONDS
-    const [from, to] = [this.#told, isOld ? this.read() : this.#latest]
-    this.#told = to
+    const [from, to] = [this.#lastReported, isOld ? this.read() : this.#latest]
+    this.#lastReported = to
     const sample = from === to ? undefined : this.between(from, to).machine
     return sample && { sample, ageSeconds: Math.max(0, seconds - to.atSeconds) }
   }
@@ -131,22 +133,22 @@ export class HostMeter {
     return { requests: sum(mounts, ({ rpc }) => rpc.requests), roundTripMs: sum(mounts, ({ rpc }) => rpc.roundTripMs) }
   }
 
-  /** Returns the lowest interfaces that carry the load, each with its speed. Empty while they are unknown. */
+  /** Returns the network cards that carry the load, each with its speed. Empty while they are unknown. */
   #speeds(): ReadonlyMap<string, number | undefined> {
     const connections = this.#target.connections?.() ?? this.#searchMounts()
-    if (connections.length > this.#found.connections) {
+    if (connections.length > this.#interfaces.connections) {
       const links = interfacesOf(connections, this.#host).flatMap(({ lowest }) => lowest)
       const speeds = new Map(links.map(({ name, speed }) => [name, speed]))
-      this.#found = { connections: connections.length, speeds }
+      this.#interfaces = { connections: connections.length, speeds }
     }
-    return this.#found.speeds
+    return this.#interfaces.speeds
   }
 
   #searchMounts(): readonly Ends[] {
-    const { at, gapMs } = this.#search
-    if (this.#found.connections > 0 || this.#clock() < at) return []
+    const { at, gapMs } = this.#nextSearch
+    if (this.#interfaces.connections > 0 || this.#clock() < at) return []
 
-    this.#search = { at: this.#clock() + gapMs, gapMs: 2 * gapMs }
+    this.#nextSearch = { at: this.#clock() + gapMs, gapMs: 2 * gapMs }
     return connectionsOfMounts(this.#target.devices ?? [], this.#host.read)
   }
 }
@@ -175,11 +177,11 @@ function totalsOf<Key extends string>(
 }
 
 function fewDisks(disks: readonly DiskSample[]): readonly DiskSample[] {
-  return disks.length <= APART_MAX ? disks : [{ name: `${disks.length} disks`, ...totalsOf(disks, COUNTERS.disks) }]
+  return disks.length <= SINGLY_MAX ? disks : [{ name: `${disks.length} disks`, ...totalsOf(disks, COUNTERS.disks) }]
 }
 
 function fewLinks(links: readonly LinkSample[]): readonly LinkSample[] {
-  if (links.length <= APART_MAX) return links
+  if (links.length <= SINGLY_MAX) return links
 
   const speeds = links.flatMap(({ speed }) => speed ?? [])
   const all = { name: `${links.length} interfaces`, ...totalsOf(links, COUNTERS.links) }

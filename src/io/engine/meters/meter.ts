@@ -1,4 +1,4 @@
-/** Reads the counters of a running stage: for progress reports, for samples, and to find pauses, outages and stalls. */
+/** Reads the lanes' counters on a timer while a stage runs: for progress reports, for samples, and to find pauses, outages and stalls. */
 
 import { PROGRESS_INTERVAL_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
@@ -35,10 +35,6 @@ export interface MeterOptions extends PerfLogOptions {
   readonly activity: (() => readonly Activity[]) | null
 }
 
-/**
- * Reads the lanes' counters on a timer while a stage runs. It reports progress, takes samples, finds pauses and outages, and adds what it
- * has seen to the result.
- */
 export class StageMeter {
   readonly #options: MeterOptions
   readonly #host: HostMeter
@@ -53,7 +49,7 @@ export class StageMeter {
   #startAt = 0
   /** The CPU time of the load, if lanes worked on after it. */
   #cpuOfLoad: StageResult['cpu'] | null = null
-  #reported = { seconds: 0, ops: 0, bytes: 0 }
+  #lastReport = { seconds: 0, ops: 0, bytes: 0 }
   #stalls = new StallMeter(0)
   #pauses = new PauseDetector(0, READING_MS)
 
@@ -107,7 +103,7 @@ export class StageMeter {
     const look = (at: number): void => {
       if (this.#isOnlyRepeating) {
         this.#cpuOfLoad ??= this.#readLast()
-        // The others wait for an agent as long as it reports.
+        // The other agents only wait for this one as long as it reports progress.
         this.#report(at, onProgress)
         return this.callAt(at + progressIntervalMs, look)
       }
@@ -116,9 +112,9 @@ export class StageMeter {
       if (at > reportAt - CLOSE_READING_MS / 2) {
         this.#report(at, onProgress)
         // At whole seconds, a report has the same row as the log.
-        reportAt = this.#next(at, progressIntervalMs)
+        reportAt = this.#nextMultiple(at, progressIntervalMs)
       }
-      this.callAt(this.#next(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs), look)
+      this.callAt(this.#nextMultiple(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs), look)
     }
     this.callAt(this.#startAt + usualMs, look)
   }
@@ -148,7 +144,7 @@ export class StageMeter {
   }
 
   /** The next multiple of `ms` after the start, at least half of it away. Lanes update their counters just before: see lanes/counters/news.ts. */
-  #next(at: number, ms: number): number {
+  #nextMultiple(at: number, ms: number): number {
     return this.#startAt + (Math.round((at - this.#startAt) / ms) + 1) * ms
   }
 
@@ -156,19 +152,19 @@ export class StageMeter {
     const { boards, errors, done } = this.#options
     const measured = totalsOf(boards)
     const warm = warmupOf(boards)
-    const last = this.#reported
+    const last = this.#lastReport
     const seconds = (at - this.#startAt) / 1000
     const ops = measured.ops + warm.ops
     const bytes = measured.bytes + warm.bytes
     const listed = this.#options.listed?.() ?? 0
-    this.#reported = { seconds, ops, bytes }
+    this.#lastReport = { seconds, ops, bytes }
     const unfinishedBytes = unfinishedBytesOf(boards)
     const waiting = this.#pauses.waiting()
     const row = this.#perf.recent(seconds)
     const isMoving = unfinishedBytes > 0 && waiting === undefined
 
     onProgress?.({
-      ...this.#reported,
+      ...this.#lastReport,
       ...(unfinishedBytes > 0 && { unfinishedBytes }),
       errors: measured.errors + warm.errors,
       opsPerSecond: (ops - last.ops) / (seconds - last.seconds),
@@ -193,7 +189,7 @@ export class StageMeter {
     this.stop()
     const cpu = this.#cpuOfLoad ?? this.#readLast()
     const built = build()
-    return this.#withSeen({ ...built, cpu, perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000) })
+    return this.#withObservations({ ...built, cpu, perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000) })
   }
 
   /** Adds what it has seen so far to an unfinished result, for an edition. The meter goes on as if nobody had asked. */
@@ -203,10 +199,10 @@ export class StageMeter {
     const waits = (this.#options.activity?.() ?? []).map(({ oldestAt }) => at - (oldestAt || at))
     const waitingMs = Math.round(Math.max(this.#pauses.gapMs, ...waits))
 
-    return withSoFar(this.#withSeen({ ...built, cpu: this.#cpuOfLoad ?? this.#cpu(), perf }), { waitingMs })
+    return withSoFar(this.#withObservations({ ...built, cpu: this.#cpuOfLoad ?? this.#cpu(), perf }), { waitingMs })
   }
 
-  #withSeen(built: StageResult): StageResult {
+  #withObservations(built: StageResult): StageResult {
     const { boards, errors, activity } = this.#options
     const failed = this.#failing()
     const hangs = activity === null ? null : this.#pauses.hangs(largestIn(built.stats))
@@ -226,7 +222,7 @@ export class StageMeter {
       ...(hangs && { pauses: this.#pauses.pauses(), partialOutages: hangs }),
       ...(stalls.length > 0 && { stalls }),
     }
-    // It is compared with the longest pause, so it is as exact as that.
+    // The time in which a pause may have gone unnoticed. It is compared with the longest pause, so it keeps its milliseconds.
     const seconds = Math.round(this.#pauses.unsureMs) / 1000
     const unsure = seconds === 0 ? null : causeOf('PAUSE_UNSURE', { seconds })
     return withCauses(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])

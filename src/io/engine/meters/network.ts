@@ -26,6 +26,10 @@ export const THIS_HOST: NetworkHost = {
 }
 const LOOPBACK = 'lo'
 const BUSY_BYTES_MIN = 2 ** 20
+/** Columns of /proc/net/dev. LOST: the errors and drops of both directions. */
+const COLUMN = { BYTES_IN: 0, PACKETS_IN: 1, BYTES_OUT: 8, PACKETS_OUT: 9, LOST: [2, 3, 10, 11] } as const
+/** The local address, remote address and remote port of an established (01) connection: `7: 0100007F:9C40 0100007F:0801 01 `. */
+const OPEN_CONNECTION = /: (\w+):\w+ (\w+):(\w+) 01 /g
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
 /**
@@ -43,9 +47,10 @@ export function measureNetwork(
   const before = look()
   return (connections) => {
     const after = look()
-    const moreOf = (name: string, ...columns: number[]): number | null =>
+    const increaseOf = (name: string, ...columns: number[]): number | null =>
       counted(sum(columns, (at) => Number(after.dev.get(name)?.[at]) - Number(before.dev.get(name)?.[at])))
-    const bytesOf = (name: string): number => Math.max(moreOf(name, 0) ?? 0, moreOf(name, 8) ?? 0)
+    const bytesOf = (name: string): number =>
+      Math.max(increaseOf(name, COLUMN.BYTES_IN) ?? 0, increaseOf(name, COLUMN.BYTES_OUT) ?? 0)
 
     const found = connections === null ? busiestCard(host, bytesOf) : interfacesOf(connections, host)
     const used = found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -56,24 +61,24 @@ export function measureNetwork(
       ({ name, speed }): LinkUse => ({
         interface: name,
         speedMbps: speed === undefined ? null : (8 * speed) / 1e6,
-        receivedBytes: moreOf(name, 0),
-        sentBytes: moreOf(name, 8),
-        receivedPackets: moreOf(name, 1),
-        sentPackets: moreOf(name, 9),
-        dropped: moreOf(name, 2, 3, 10, 11),
+        receivedBytes: increaseOf(name, COLUMN.BYTES_IN),
+        sentBytes: increaseOf(name, COLUMN.BYTES_OUT),
+        receivedPackets: increaseOf(name, COLUMN.PACKETS_IN),
+        sentPackets: increaseOf(name, COLUMN.PACKETS_OUT),
+        dropped: increaseOf(name, ...COLUMN.LOST),
       }),
     )
     const all = joinLinks(links)
-    const moreTcp = (counter: string): number | null =>
+    const tcpIncrease = (counter: string): number | null =>
       counted(tcpCounter(after.tcp, counter) - tcpCounter(before.tcp, counter))
     const namespace = orElse(() => readlinkSync('/proc/self/ns/net'), used[0].mac)
     return {
       ...all,
       id: `${host.read('/proc/sys/kernel/random/boot_id').trim()} ${namespace} ${all.interface}`,
-      receivedSegments: moreTcp('InSegs'),
-      sentSegments: moreTcp('OutSegs'),
-      retransmitted: moreTcp('RetransSegs'),
-      outOfOrder: moreTcp('TCPOFOQueue'),
+      receivedSegments: tcpIncrease('InSegs'),
+      sentSegments: tcpIncrease('OutSegs'),
+      retransmitted: tcpIncrease('RetransSegs'),
+      outOfOrder: tcpIncrease('TCPOFOQueue'),
       ...(links.length > 1 && { links }),
       ...(connections === null && { isAssumed: true }),
     }
@@ -167,9 +172,9 @@ export function connectionsOfMounts(devices: readonly Device[], read = readTextO
  */
 export function connectionsOfMount(protocol: FileProtocol, options: readonly string[], read = readTextOrEmpty): Ends[] {
   const port = Number(options.find((one) => one.startsWith('port='))?.slice('port='.length)) || USUAL_PORTS[protocol]
-  const open = `${read('/proc/net/tcp')}\n${read('/proc/net/tcp6')}`.matchAll(/: (\w+):\w+ (\w+):(\w+) 01 /g)
+  const open = `${read('/proc/net/tcp')}\n${read('/proc/net/tcp6')}`.matchAll(OPEN_CONNECTION)
   return [...open]
-    .filter(([, , , to]) => Number(`0x${to}`) === port)
+    .filter(([, , , hexPort]) => Number(`0x${hexPort}`) === port)
     .map(([, local = '', remote = '']) => ({ local: addressIn(local), remote: addressIn(remote) }))
     .filter(({ remote }) => options.includes(`addr=${remote}`))
 }
@@ -179,5 +184,6 @@ function addressIn(hex: string): string {
   const bytes = Buffer.from(hex, 'hex')
   if (os.endianness() === 'LE') bytes.swap32()
   if (bytes.length === 4) return bytes.join('.')
+  // A URL gives an IPv6 address its usual short form, in brackets.
   return new URL(`http://[${bytes.toString('hex').match(/.{4}/g)?.join(':')}]`).hostname.slice(1, -1)
 }

@@ -19,10 +19,10 @@ import { type Counters, RowSampler, roundedSecond, Sampler } from './sampler.ts'
 /** A sample and a progress report that are due together share a reading, so that the live view has the rows of the log. Seconds. */
 const SAME_READING_SECONDS = 0.02
 /** An interval is too short for a sample of its own below this share of the usual length: single operations would distort its rate. */
-const SHARE_MIN = 0.9
+const SAMPLE_SHARE_MIN = 0.9
 /** The same for a row of the result folder. Timers fire late on a busy host, and that must not cost rows. */
 const ROW_SHARE_MIN = 0.5
-/** Because of single operations, an edition joins an unfinished interval that is shorter than this to the one before it. */
+/** The same, in seconds, for the unfinished interval at the end of an edition. A shorter one is joined to the sample before it. */
 const OPEN_SECONDS_MIN = 0.9
 
 export interface PerfLogOptions {
@@ -45,12 +45,12 @@ export class PerfLog {
   readonly #host: HostMeter
   /** The counters before the start. */
   readonly #first: Counters
-  readonly #ofResult: Sampler
-  /** A sample of the result covers this many intervals, and this many of the next one have ended. */
+  readonly #resultSampler: Sampler
+  /** Doubles whenever the result is full. */
   #intervalsPerSample = 1
   #intervalsSinceSample = 0
   /** Only after `keepAll`. */
-  #ofFolder: RowSampler | undefined
+  #folderSampler: RowSampler | undefined
   #lastReading: LanesAtSecond
   #lastProgress: LanesAtSecond
 
@@ -59,22 +59,22 @@ export class PerfLog {
     this.#boards = boards
     this.#options = options
     this.#first = { lanes: readLanes(boards), host: host.latest }
-    this.#ofResult = new Sampler(this.#first, host, options.warmupSeconds)
+    this.#resultSampler = new Sampler(this.#first, host, options.warmupSeconds)
     this.#lastReading = { second: 0, lanes: this.#first.lanes }
     this.#lastProgress = this.#lastReading
   }
 
   /** Passes a row for every interval to `onRow`. Call it before the start. */
   keepAll(onRow: (row: Row) => void): void {
-    this.#ofFolder = new RowSampler(this.#first, this.#host, this.#options.warmupSeconds, onRow)
+    this.#folderSampler = new RowSampler(this.#first, this.#host, this.#options.warmupSeconds, onRow)
   }
 
   /** Leaves what the host has done so far out of the first sample, because it has only waited for the start. */
   skipWait(): void {
-    if (this.#ofResult.samples.length > 0) return
+    if (this.#resultSampler.samples.length > 0) return
     const reading = this.#host.restart()
-    this.#ofResult.countHostFrom(reading)
-    this.#ofFolder?.countHostFrom(reading)
+    this.#resultSampler.countHostFrom(reading)
+    this.#folderSampler?.countHostFrom(reading)
   }
 
   /** Returns what was done since the last call, for a progress report. */
@@ -98,7 +98,9 @@ export class PerfLog {
   next(second: number): number {
     const { intervalSeconds, warmupSeconds } = this.#options
     const from = second < warmupSeconds ? 0 : warmupSeconds
-    const end = from + (Math.floor((second - from) / intervalSeconds + 1e-6) + 1) * intervalSeconds
+    // The 1e-6 keeps a rounding error from losing a whole interval.
+    const endedIntervals = Math.floor((second - from) / intervalSeconds + 1e-6)
+    const end = from + (endedIntervals + 1) * intervalSeconds
     return second < warmupSeconds ? Math.min(end, warmupSeconds) : end
   }
 
@@ -106,29 +108,29 @@ export class PerfLog {
   tick(second: number): void {
     const { agents, intervalSeconds, warmupSeconds } = this.#options
     this.#intervalsSinceSample++
-    const endsWarmup = this.#ofResult.isWarm && second >= warmupSeconds
+    const endsWarmup = this.#resultSampler.isWarm && second >= warmupSeconds
     const endsSample = endsWarmup || this.#intervalsSinceSample >= this.#intervalsPerSample
-    if (!endsSample && this.#ofFolder === undefined) return
+    if (!endsSample && this.#folderSampler === undefined) return
 
     const now = { lanes: this.#readAt(second).lanes, host: this.#host.read() }
-    this.#ofFolder?.add(second, now, ROW_SHARE_MIN * intervalSeconds)
+    this.#folderSampler?.add(second, now, ROW_SHARE_MIN * intervalSeconds)
     // The last row may still grow.
-    this.#ofFolder?.passOn({ keeping: 1 })
+    this.#folderSampler?.passOn({ keeping: 1 })
     if (!endsSample) return
 
     this.#intervalsSinceSample = 0
-    this.#ofResult.add(second, now, SHARE_MIN * this.#intervalsPerSample * intervalSeconds)
-    if (this.#ofResult.samples.length >= samplesMax(agents)) {
+    this.#resultSampler.add(second, now, SAMPLE_SHARE_MIN * this.#intervalsPerSample * intervalSeconds)
+    if (this.#resultSampler.samples.length >= samplesMax(agents)) {
       this.#intervalsPerSample *= 2
-      this.#ofResult.joinPairs()
+      this.#resultSampler.joinPairs()
     }
   }
 
-  /** All samples so far. After hours an interval lasts many seconds, so the unfinished one is among them. */
+  /** Returns all samples so far, for an edition. They include the unfinished one, because after hours a sample lasts many seconds. */
   soFar(second: number): readonly PerfSample[] {
-    const { samples, until } = this.#ofResult
+    const { samples, until } = this.#resultSampler
     // The host is read about once a second anyway.
-    const open = this.#ofResult.peek(second, { lanes: readLanes(this.#boards), host: this.#host.latest })
+    const open = this.#resultSampler.peek(second, { lanes: readLanes(this.#boards), host: this.#host.latest })
     if (second - until >= OPEN_SECONDS_MIN) return [...samples, open]
     if (open.ops + open.errors === 0) return [...samples]
 
@@ -144,14 +146,14 @@ export class PerfLog {
     const { intervalSeconds } = this.#options
     const now = { lanes: readLanes(this.#boards), host: this.#host.read() }
     // The last tick may have come after the end of the load, and before the lanes had counted all of it.
-    const end = Math.max(second, this.#ofResult.until, this.#ofFolder?.until ?? 0)
+    const end = Math.max(second, this.#resultSampler.until, this.#folderSampler?.until ?? 0)
     if (end > 0) {
-      this.#ofResult.add(end, now, SHARE_MIN * this.#intervalsPerSample * intervalSeconds)
-      this.#ofFolder?.add(end, now, SHARE_MIN * intervalSeconds)
+      this.#resultSampler.add(end, now, SAMPLE_SHARE_MIN * this.#intervalsPerSample * intervalSeconds)
+      this.#folderSampler?.add(end, now, SAMPLE_SHARE_MIN * intervalSeconds)
     }
-    this.#ofFolder?.passOn({ keeping: 0 })
+    this.#folderSampler?.passOn({ keeping: 0 })
 
-    const { samples } = this.#ofResult
+    const { samples } = this.#resultSampler
     const didNothing = samples.every(({ ops, errors }) => ops + errors === 0)
     return samples.length === 1 && didNothing ? [] : samples
   }

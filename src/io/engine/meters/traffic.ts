@@ -38,10 +38,7 @@ export interface TrafficOptions {
   readonly connections?: (() => readonly Ends[]) | undefined
 }
 
-/**
- * Reads the counters of these devices and of the network, and returns a function that gives their traffic since then. Its result lacks what
- * the system doesn't say.
- */
+/** Reads the counters of these devices and of the network. The returned function gives their traffic since, as far as the system says. */
 export function measureTraffic(
   devices: readonly Device[] | null,
   { child, since, connections }: TrafficOptions = {},
@@ -49,46 +46,52 @@ export function measureTraffic(
   const before = countersOf(devices)
   const mounts = devices?.filter((device) => 'protocol' in device) ?? []
   const nfsMountPoints = mounts.filter(({ protocol }) => protocol === 'NFS').map(({ mountPoint }) => mountPoint)
-  const carried = measureNetwork()
-  const at = now()
-  const childRead = child === undefined ? 0 : ownReadIn(readTextOrEmpty(`/proc/${child}/io`))
+  const readNetwork = measureNetwork()
+  const firstReadAt = now()
+  const readByChild = (): number => (child === undefined ? 0 : ownReadIn(readTextOrEmpty(`/proc/${child}/io`)))
+  const childReadBefore = readByChild()
+
   return () => {
     const after = countersOf(devices)
     const end = now()
-    const whole = (bytes: number): number =>
-      since === undefined ? bytes : Math.round((bytes * (end - since)) / Math.max(1, end - at))
-    const network = carried(connections?.() ?? (mounts.length > 0 ? connectionsOfMounts(mounts) : null))
-    const ofNetwork = network ? { network: withWholeBytes(network, whole) } : {}
-    if (devices === null || before === null || after === null) return ofNetwork
-    const moved = devices.map((device) => {
-      const counted = trafficOf(device, before, after)
-      if (counted === null) return null
+    // The first reading may have come after `since`, so counts are scaled up to the whole time.
+    const scaled: Scale = (count) =>
+      since === undefined ? count : Math.round((count * (end - since)) / Math.max(1, end - firstReadAt))
 
-      const { read, written, requests: sent } = counted
-      const requests = sent && { ...sent, stat: whole(sent.stat), list: whole(sent.list), setattr: whole(sent.setattr) }
-      return { id: device.id, read: whole(read), written: whole(written), ...(requests && { requests }) }
+    const network = readNetwork(connections?.() ?? (mounts.length > 0 ? connectionsOfMounts(mounts) : null))
+    const ofNetwork = network ? { network: withScaledBytes(network, scaled) } : {}
+    if (devices === null || before === null || after === null) return ofNetwork
+
+    const ofDevices = devices.map((device) => {
+      const counted = trafficOf(device, before, after)
+      return counted && { id: device.id, ...scaledTraffic(counted, scaled) }
     })
-    const known = moved.filter((one) => one !== null)
-    if (known.length < moved.length) return ofNetwork
-    // On NFS and SMB, the kernel reads for the program.
-    const isOwn = devices.every((device) => 'disk' in device)
-    // The reads of a child only count for this process once it has ended.
-    const runningRead = child === undefined ? 0 : ownReadIn(readTextOrEmpty(`/proc/${child}/io`)) || 0
-    const ownRead = after.ownRead + runningRead - before.ownRead - childRead
-    const traffic = { devices: known, ownRead: isOwn && ownRead >= 0 ? whole(ownRead) : null }
+    if (!ofDevices.every((one) => one !== null)) return ofNetwork
+
+    // On NFS and SMB, the kernel reads for the program, so the program's own count says nothing.
+    const areAllDisks = devices.every((device) => 'disk' in device)
+    // Once a child has ended, its own count is gone, and this process's count includes it.
+    const ownRead = after.ownRead + (readByChild() || 0) - before.ownRead - childReadBefore
     return {
       ...ofNetwork,
-      traffic,
+      traffic: { devices: ofDevices, ownRead: areAllDisks && ownRead >= 0 ? scaled(ownRead) : null },
       ...(nfsMountPoints.length > 0 && { nfs: nfsUse(nfsMountPoints, before.mounts, after.mounts) }),
     }
   }
 }
 
+type Scale = (count: number) => number
+
+function scaledTraffic({ read, written, requests: sent }: DeviceTraffic, scaled: Scale): DeviceTraffic {
+  const requests = sent && { ...sent, stat: scaled(sent.stat), list: scaled(sent.list), setattr: scaled(sent.setattr) }
+  return { read: scaled(read), written: scaled(written), ...(requests && { requests }) }
+}
+
 /** Rates are made from the bytes. The other counters are only compared with each other. */
-function withWholeBytes(network: NetworkUse, whole: (bytes: number) => number): NetworkUse {
+function withScaledBytes(network: NetworkUse, scaled: Scale): NetworkUse {
   const bytesOf = ({ receivedBytes, sentBytes }: LinkUse) => ({
-    receivedBytes: receivedBytes && whole(receivedBytes),
-    sentBytes: sentBytes && whole(sentBytes),
+    receivedBytes: receivedBytes && scaled(receivedBytes),
+    sentBytes: sentBytes && scaled(sentBytes),
   })
   const links = network.links?.map((link) => ({ ...link, ...bytesOf(link) }))
   return { ...network, ...bytesOf(network), ...(links && { links }) }
@@ -100,13 +103,13 @@ export function nfsUse(
   before: ReadonlyMap<string, MountCounters>,
   after: ReadonlyMap<string, MountCounters>,
 ): NfsUse {
-  const more = (what: keyof NfsUse): number =>
+  const increase = (what: keyof NfsUse): number =>
     mountPoints.reduce((sum, one) => sum + (difference(before.get(one)?.rpc, after.get(one)?.rpc, what) ?? 0), 0)
   return {
-    requests: more('requests'),
-    queueMs: more('queueMs'),
-    roundTripMs: more('roundTripMs'),
-    retransmissions: more('retransmissions'),
+    requests: increase('requests'),
+    queueMs: increase('queueMs'),
+    roundTripMs: increase('roundTripMs'),
+    retransmissions: increase('retransmissions'),
   }
 }
 
@@ -152,12 +155,12 @@ function trafficOf(device: Device, before: Counters, after: Counters): DeviceTra
 function trafficOfNfs(before: MountCounters | undefined, after: MountCounters | undefined): DeviceTraffic | null {
   if (before === undefined || after === undefined) return null
 
-  const more = (what: Exclude<keyof MountCounters, 'rpc'>): number => Math.max(0, after[what] - before[what])
+  const increase = (what: Exclude<keyof MountCounters, 'rpc'>): number => Math.max(0, after[what] - before[what])
   // The kernel doesn't count the folders that are read, but each takes one open and at least two calls of getdents.
-  const folders = Math.min(more('opens'), Math.floor(more('getdents') / 2))
-  const requests = { stat: more('stat'), list: more('list'), setattr: more('setattr'), folders }
+  const folders = Math.min(increase('opens'), Math.floor(increase('getdents') / 2))
+  const requests = { stat: increase('stat'), list: increase('list'), setattr: increase('setattr'), folders }
 
-  return { read: more('read'), written: more('written'), requests }
+  return { read: increase('read'), written: increase('written'), requests }
 }
 
 /**

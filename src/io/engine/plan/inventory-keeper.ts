@@ -35,7 +35,6 @@ interface Host extends Threads {
   effectsOf(work: StageWork): Effects
 }
 
-/** Gives each stage the inventory at its start. */
 export class InventoryKeeper {
   /** The last interruption, with the inventories around it. Only in a resumed plan, once `before` has been called for its first stage. */
   lastBreak: Break | undefined

@@ -1,4 +1,4 @@
-/** Gives workloads their listings. It keeps those that later stages need, until a stage or a command may have changed their place. */
+/** Lists the objects of workloads in another thread. It keeps the listings that later stages need, until something may have changed them. */
 
 import { orElse } from '../../../shared/io-errors.ts'
 import { mayAffect } from '../../../work/inventory/changes.ts'
@@ -21,17 +21,18 @@ import type { ListedObjects, Query } from '../listings/survey.ts'
 import { inOwnThread, inThread, type Threads } from '../tasks/run-task.ts'
 import type { Attendance } from './attendance.ts'
 
-/** How often the number of listed names is told, ms. */
-const TELL_MS = 200
+/** How often the number of listed names is reported, ms. */
+const REPORT_MS = 200
 
 /** What happens in a plan beside the work of this agent. */
 export interface Surroundings {
   /** Sequences of the stages during which, or right after which, any agent or the submitter runs a command. */
   readonly commandsIn: readonly number[]
-  /** Those of all agents. */
+  /** The targets of all agents. */
   readonly targets: readonly string[]
 }
 
+/** All that happens in a plan, as far as it can change a listing. */
 export interface Course extends Surroundings {
   /** The work of each sequence from 1 on. */
   readonly stages: readonly StageWork[]
@@ -50,20 +51,17 @@ interface Kept {
   readonly objects: ListedObjects
   /** The stage for which it was listed. */
   readonly sequence: number
-  /** It shows all that the stages before this one have done. */
-  since: number
+  /** The first stage whose changes the listing may lack. */
+  firstUnseen: number
 }
 
+/** An op of the plan that may need a listing in the stage `sequence`. */
 interface Need {
   readonly sequence: number
   readonly op: WorkloadOp
   readonly work: ExecuteWork
 }
 
-/**
- * Lists the objects of workloads in another thread. It keeps the listings that later stages need, until a stage or a command may have
- * changed their folder.
- */
 export class KeptListings {
   readonly #host: Host
   readonly #course: Course | null
@@ -88,7 +86,7 @@ export class KeptListings {
     const withTargets = allowReads(containment, context.targets ?? [])
     const ask = (asked: Asked, of: ExecuteWork): Query => queryOf(asked, of, job, containment, withTargets)
 
-    // Only its listing shows whether the entry of another agent works on folders, or has a sample.
+    // Entries of other agents that compete for the objects are listed too: only that shows whether they have folders, or a sample.
     const paths = pathsIn(job)
     const isContested = paths.some(({ op }) => rivalsOf(op, paths, work, context).length > 0)
     const performed = job.toList.filter(({ op }) => isOwnOp(op, context))
@@ -100,6 +98,7 @@ export class KeptListings {
     this.#forgetChanged(sequence)
     const spareBytes = this.#makeRoom(keys, sequence)
 
+    // If the storage must be read anyway, the same walks also collect the names for later stages.
     const missing = own.filter(({ key }) => !this.#kept.has(key))
     const foreseen = missing.length === 0 ? [] : this.#foresee(job).map((need) => ask(need, need.work))
     const all = joinQueries([...missing, ...foreseen])
@@ -113,16 +112,16 @@ export class KeptListings {
 
     const folders = job.toList.flatMap(({ op }) => patternsOf(op)).map(({ folder }) => folder)
     const { watched, access } = watchListing(folders, job, signal, lease)
-    const tell = (): void => {
+    const reportCount = (): void => {
       const count = access.counters[COUNTER.NAMES] as number
       if (count > 0) onListed?.(count)
     }
-    using _telling = setInterval(tell, TELL_MS)
+    using _reporting = setInterval(reportCount, REPORT_MS)
     const task = { job, access, survey, known }
     const listed = await (missing.length > 0
       ? inOwnThread(watched, 'list', task)
       : inThread(pool, watched, 'list', task))
-    tell()
+    reportCount()
 
     for (const wanted of work.onlyOwnFiles === true ? performed : []) {
       const listing = listed.objects.get(listingKey(wanted, work))?.listing
@@ -130,10 +129,10 @@ export class KeptListings {
       await inThread(pool, watched, 'checkOwnFiles', listing, wanted.op.data, access)
     }
 
-    const since = this.#firstUnsettled(sequence)
+    const firstUnseen = this.#firstUnsettled(sequence)
     for (const query of this.#course === null ? [] : all) {
       const objects = listed.objects.get(query.key)
-      if (objects !== undefined) this.#kept.set(query.key, { query, objects, sequence, since })
+      if (objects !== undefined) this.#kept.set(query.key, { query, objects, sequence, firstUnseen })
     }
     return listed
   }
@@ -141,12 +140,12 @@ export class KeptListings {
   /** Frees the listings that no later stage needs. Call it when a stage starts. */
   release(sequence: number): void {
     for (const [key, { query }] of this.#kept) {
-      // The plan doesn't say which stages will meet unsure objects.
+      // A listing of prepared objects (`only`) stays, because the plan doesn't say which stages will need it.
       if (query.only === undefined && this.#needsAfter(key, sequence).length === 0) this.#kept.delete(key)
     }
   }
 
-  /** An agent that was late or lost may still be working on an earlier stage while this one lists. */
+  /** Returns the first stage that may still be changing objects. An agent that was late or lost may still work on an earlier one. */
   #firstUnsettled(sequence: number): number {
     for (let first = sequence; first > 1; first--) {
       const { began, finished } = this.#host.attendance.membersOf(first - 1)
@@ -156,6 +155,7 @@ export class KeptListings {
     return 1
   }
 
+  /** Drops the listings that a stage or a command before `sequence` may have outdated. */
   #forgetChanged(sequence: number): void {
     for (const [key, kept] of this.#kept) {
       // The stage is armed again.
@@ -164,8 +164,8 @@ export class KeptListings {
       // A link may lead into any folder.
       const resolve = (uri: string): string | undefined =>
         kept.objects.hasLinks ? undefined : this.#host.places.get(uri)
-      if (this.#mayChange(kept.query, kept.since, sequence, resolve)) this.#kept.delete(key)
-      else kept.since = sequence
+      if (this.#mayChange(kept.query, kept.firstUnseen, sequence, resolve)) this.#kept.delete(key)
+      else kept.firstUnseen = sequence
     }
   }
 
@@ -234,17 +234,14 @@ export class KeptListings {
 
 const usesObjects = ({ op }: WorkloadOp): boolean => op !== 'put' && OPERATIONS[op].isOnFolders !== true
 
-/** One for each key. */
+/** Keeps one query for each key, and prefers one that wants sizes. */
 function joinQueries(queries: readonly Query[]): Query[] {
   const joined = new Map<string, Query>()
   for (const query of queries) if (query.wantsSizes || !joined.has(query.key)) joined.set(query.key, query)
   return [...joined.values()]
 }
 
-/**
- * Returns what a task needs to list these folders (`access`), and the limits for waiting for it (`watched`): the wait only times out if the
- * listing makes no progress.
- */
+/** Returns the `access` with which a task lists these folders, and the limits (`watched`) that end the wait if it makes no progress. */
 export function watchListing(
   folders: readonly string[],
   { work, containment, remote }: Pick<ListJob, 'containment' | 'remote'> & { readonly work: LaneWork },

@@ -30,7 +30,7 @@ import type { PlanRuntime } from './runtime.ts'
 /** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
 const LANES_MAX = 8192
 
-/** No further log of a script is kept once those so far have this many operations. A short log counts as the minimum. */
+/** A script is a stage's own list of operations. None is added once those so far have this many, where a short one counts as the minimum. */
 const SCRIPT_OPS_MAX = 2 ** 22
 const SCRIPT_OPS_MIN = 512
 
@@ -44,7 +44,7 @@ export interface Checking {
   readonly signal: AbortSignal
 }
 
-/** What a listing has found of an agent's puts, and its `balanceOf`. */
+/** What a listing has found of an agent's puts. `balance`: the objects that the agent has made, minus those that it has deleted. */
 interface Counts extends Omit<CountedPuts, 'reads'> {
   readonly balance: number
 }
@@ -106,6 +106,7 @@ export class PutChecker {
       }
     }
     if (this.#lanes.length > LANES_MAX) this.#unnamedIn = context.sequence
+    // Every second lane is forgotten, so that those which stay are spread over all stages.
     while (this.#lanes.length > LANES_MAX) this.#lanes = this.#lanes.filter((_, at) => at % 2 === 0)
   }
 
@@ -137,7 +138,7 @@ export class PutChecker {
     this.#lanes = this.#lanes.map((lane) => (tags.has(lane.tag) ? { ...lane, ...marks } : lane))
   }
 
-  /** Tells whether a workload since the last cleanup may have deleted puts of this process that no sample could have. */
+  /** Tells whether a workload since the last cleanup may have deleted puts of this process before a sample could read any. */
   hasUnseen({ lanes }: Acknowledged, { cleanedAt = 0 }: Inventory): boolean {
     return this.#unreadIn > cleanedAt || lanes.some(({ mayBeDeleted, wasSampled }) => mayBeDeleted && !wasSampled)
   }
@@ -147,9 +148,7 @@ export class PutChecker {
     return this.#unnamedIn > cleanedAt
   }
 
-  /**
-   * Returns what these reads and counts prove. `counts`: null if no listing was complete. `hasFaults`: a command runs beside the stage.
-   */
+  /** Returns what these reads and counts prove. `counts`: null if no listing was complete. `hasFaults`: a command runs beside the stage. */
   conclude(
     allReads: readonly ReadBack[],
     counts: Counts | null,
@@ -197,14 +196,14 @@ export class PutChecker {
     if (questions.length === 0) return []
 
     const places = questions.map(({ object }) => object)
-    return await this.#watch(places, checking, ({ watched, access }) =>
+    return await this.#readOrUnreadable(places, checking, ({ watched, access }) =>
       inThread(this.#runtime.pool, watched, 'readBack', questions, access),
     )
   }
 
   /** The same for a few of the objects that deletes have left. */
   readBackListed(all: Acknowledged, checking: Checking): Promise<ReadBack[]> {
-    return this.#watch(placesIn(all.lanes), checking, ({ watched, access }) =>
+    return this.#readOrUnreadable(placesIn(all.lanes), checking, ({ watched, access }) =>
       inThread(this.#runtime.pool, watched, 'readBackListed', all, access),
     )
   }
@@ -220,13 +219,14 @@ export class PutChecker {
 
     const ofScripts = scripts.map(({ log, profile }) => ({ folders: log.names.bases, profile }))
     const places = [...placesIn([...makers, ...all.lanes]), ...ofScripts]
-    const counted = await this.#watch(places, checking, ({ watched, access }) =>
+    const counted = await this.#readOrUnreadable(places, checking, ({ watched, access }) =>
       inThread(this.#runtime.pool, watched, 'countPuts', all, makers, scripts, access),
     )
     return Array.isArray(counted) ? { reads: counted } : counted
   }
 
-  async #watch<Found>(
+  /** Calls `read` with the access to these places. If that fails, it returns the error as one `unreadable` read. */
+  async #readOrUnreadable<Found>(
     places: readonly Place[],
     { work, containment, signal }: Checking,
     read: (watch: ReturnType<typeof watchListing>) => Promise<Found>,

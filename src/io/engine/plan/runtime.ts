@@ -89,10 +89,7 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
    * itself, the default, if it has no duration.
    */
   timeLeft?(work: Work, missedMs: number): Work | null
-  /**
-   * Returns how long after the stage's start its load begins, ms. See `Engine.loadAfterMs`; the other agents' states have arrived.
-   * Default: 0.
-   */
+  /** How long after the stage's start its load begins, ms; by default 0. The other agents' states have arrived: see `Engine.loadAfterMs`. */
   loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
   /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
   mountWaitMs?(work: Work, lateByMs?: number): number | null
@@ -154,10 +151,7 @@ export interface EngineOptions extends InventoryOptions {
   readonly lease: Lease
 }
 
-/**
- * Holds what the stages of one plan share on an agent: threads, inventory, listings, locks, the channel and each kind's state. It also
- * checks that a stage may destroy what it would.
- */
+/** Holds what the stages of one plan share on an agent, and checks that a stage is allowed to destroy what it would. */
 export class PlanRuntime {
   /** The places that this node may use, and whether it may destroy foreign data there. */
   readonly containment: Containment

@@ -1,4 +1,4 @@
-/** Finds out who has one storage, and which URIs are one folder: a marker that is written in one place shows in the other. */
+/** Finds out which agents share a storage, and which URIs are one folder: a small file (a marker) written in one place shows in the other. */
 
 import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { kindOf } from '../../../shared/schemes.ts'
@@ -12,7 +12,6 @@ import { type Folder, forEachFolder, LOCK, LOOK_MS, markerOf, type SignedFiles }
 /** Time for another agent to write its marker, and for the storage to show it. */
 const FOUND_MS = 12_000
 
-/** Writes small marker files and looks for them elsewhere, to find out which agents share a storage and which URIs are one folder. */
 export class Markers {
   readonly #signed: SignedFiles
   #hasLookedForLocks = false
@@ -21,10 +20,7 @@ export class Markers {
     this.#signed = signed
   }
 
-  /**
-   * Writes this agent's marker into a folder in which agents read each other's files, and waits for the marker of another agent. Throws
-   * IoError NOT_SHARED if none shows.
-   */
+  /** Writes this agent's marker into a shared folder, and waits for that of another agent. Throws IoError NOT_SHARED if none shows. */
   async findOthers(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
     const { files, sharers } = folder
     const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
@@ -35,7 +31,7 @@ export class Markers {
       // One is enough: the others may be lost.
       for (const other of others) if (await this.#signed.finds(folder, markerOf(other))) return
       if (now() > giveUpAt) throw notShared(folder, context)
-      // A network file system reads a folder again after it has changed the folder itself.
+      // An NFS or SMB client caches that a name is missing. Changing the folder makes it read the folder again.
       const look = `${markerOf(context.agent)}-look`
       await files.write(look, context.run)
       await files.remove(look)
@@ -58,7 +54,7 @@ export class Markers {
     const look = async (folder: Folder): Promise<void> => {
       if (await this.#signed.finds(folder, LOCK)) found++
     }
-    await this.#signed.whileAnswered(forEachFolder(folders, look)).catch(() => {})
+    await this.#signed.waitForOptional(forEachFolder(folders, look))
     return found === folders.length
   }
 
@@ -96,24 +92,24 @@ export class Markers {
     if (usable.length < 2) return []
 
     const look = async (): Promise<string[][]> => {
-      const left = new Set<Folder>()
+      const ungrouped = new Set<Folder>()
       for (const base of usable) {
         try {
-          left.add(await this.#signed.open({ base, store }, context))
+          ungrouped.add(await this.#signed.open({ base, store }, context))
         } catch (error) {
           // A cleanup also names folders that don't exist yet.
           if (codeOf(error) !== 'ENOENT') throw error
         }
       }
 
-      if (left.size < 2) return []
+      if (ungrouped.size < 2) return []
 
-      // A read that is forbidden finds nothing. So even the last folder is only apart if it shows a marker of its own.
+      // A forbidden read looks like a missing marker. So even the last folder gets a marker, to prove that it can be read.
       const groups: string[][] = []
-      for (const first of left) {
-        left.delete(first)
-        const same = await this.#sameAs(first, left, context)
-        for (const folder of same) left.delete(folder)
+      for (const first of ungrouped) {
+        ungrouped.delete(first)
+        const same = await this.#sameAs(first, ungrouped, context)
+        for (const folder of same) ungrouped.delete(folder)
         if (same.length > 1) groups.push(same.map(({ base }) => base))
       }
       return groups
@@ -123,7 +119,7 @@ export class Markers {
 
   /** The folders that show a marker of this one, including itself. */
   async #sameAs(folder: Folder, others: Iterable<Folder>, { agent }: StageContext): Promise<Folder[]> {
-    // The agent's usual marker may be in each of the folders.
+    // The agent's usual marker may already be in each of the folders, so this one is named after the folder too.
     const marker = markerOf(`${agent} ${folder.base}`)
     let current = folder
     try {
@@ -139,7 +135,7 @@ export class Markers {
     } catch (error) {
       throw new IoError('FAILED', `${current.base}${LOCK}-*: ${messageOf(error)}`, { cause: error })
     } finally {
-      // No heir would know its name. If this fails, the end of the plan tries again.
+      // It goes now, because an agent that takes over wouldn't know its name. If this fails, the end of the plan tries again.
       await this.#signed.remove(folder, marker).catch(() => {})
     }
   }

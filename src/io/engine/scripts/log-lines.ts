@@ -59,10 +59,7 @@ export async function eachLine(file: string, read: (line: string, number: number
   }
 }
 
-/**
- * Returns the sum of `weightOf` over a file's lines, and stops reading soon after that sum exceeds `most`. It keeps nothing, so it is much
- * quicker than reading the rows.
- */
+/** Adds up `weightOf` over a file's lines, and stops soon after the sum exceeds `most`. It keeps nothing, so it is quick. */
 export async function sumOfLines(file: string, most: number, weightOf: (line: string) => number): Promise<number> {
   let sum = 0
   try {
@@ -91,9 +88,9 @@ export async function firstRows(file: string, count: number): Promise<string[]> 
 async function* unpacked(file: string): AsyncIterable<Buffer> {
   const handle = await open(file, 'r')
   try {
-    const mark = await numberAt(handle, 0)
-    if (isZstd(mark)) yield* unpackedFrames(file, handle)
-    else if (mark % 2 ** 16 === GZIP) yield* through(createGunzip(), file, 0)
+    const magic = await numberAt(handle, 0)
+    if (isZstd(magic)) yield* unpackedFrames(file, handle)
+    else if (magic % 2 ** 16 === GZIP) yield* through(createGunzip(), file, 0)
     else yield* createReadStream(file)
   } finally {
     await handle.close()
@@ -110,17 +107,18 @@ async function* through(unpack: Transform, file: string, start: number, end?: nu
   }
 }
 
+/** The magic numbers with which packed data begins. That of gzip has two bytes. */
 const GZIP = 0x8b1f
 const ZSTD = 0xfd2fb528
-/** The first of 16 marks of frames without data. pzstd puts one before each frame. */
+/** The first of 16 magic numbers of skippable frames, in which 4 bytes with the length follow. pzstd puts one before each frame. */
 const ZSTD_EMPTY = 0x184d2a50
 
-function isZstd(mark: number): boolean {
-  return mark === ZSTD || isEmpty(mark)
+function isZstd(magic: number): boolean {
+  return magic === ZSTD || isEmpty(magic)
 }
 
-function isEmpty(mark: number): boolean {
-  return mark - (mark % 16) === ZSTD_EMPTY
+function isEmpty(magic: number): boolean {
+  return magic - (magic % 16) === ZSTD_EMPTY
 }
 
 /**
@@ -130,30 +128,37 @@ function isEmpty(mark: number): boolean {
 async function* unpackedFrames(file: string, handle: FileHandle): AsyncIterable<Buffer> {
   const { size } = await handle.stat()
   let start = 0
-  for (let mark = await numberAt(handle, 0); isZstd(mark); mark = await numberAt(handle, start)) {
-    const end = isEmpty(mark) ? start + 8 + (await numberAt(handle, start + 4)) : await endOfFrame(handle, start, size)
+  for (let magic = await numberAt(handle, 0); isZstd(magic); magic = await numberAt(handle, start)) {
+    const end = isEmpty(magic) ? start + 8 + (await numberAt(handle, start + 4)) : await endOfFrame(handle, start, size)
     // An error at the end would discard what nobody has read yet.
     const unpack = createZstdDecompress({ finishFlush: constants.ZSTD_e_flush })
-    if (!isEmpty(mark)) yield* through(unpack, file, start, end - 1)
+    if (!isEmpty(magic)) yield* through(unpack, file, start, end - 1)
     if (end > size) throw Object.assign(new Error('unexpected end of file'), { code: CUT_OFF })
     start = end
   }
 }
 
-/** Follows the headers of a frame's blocks, as RFC 8878 describes them. Beyond `size` if the frame is cut off. */
+/**
+ * Returns where a zstd frame ends; beyond `size` if it is cut off. RFC 8878 gives its parts, here with their bytes:
+ *
+ *     magic (4), flags (1), window (0 or 1), dictionary (0 to 4), size (0 to 8), blocks, checksum (0 or 4)
+ *
+ * Each block has a header of 3 bytes: bit 0 marks the last block, bits 1 and 2 are its type, and the rest is its length.
+ */
 async function endOfFrame(handle: FileHandle, start: number, size: number): Promise<number> {
   const flags = (await numberAt(handle, start + 4)) % 256
-  const isSingle = (flags & 32) !== 0
+  const isSingleSegment = (flags & 32) !== 0
   const dictionaryBytes = [0, 1, 2, 4][flags & 3] ?? 0
-  const sizeBytes = [isSingle ? 1 : 0, 2, 4, 8][flags >> 6] ?? 0
-  let at = start + 5 + (isSingle ? 0 : 1) + dictionaryBytes + sizeBytes
+  const sizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][flags >> 6] ?? 0
+  let at = start + 5 + (isSingleSegment ? 0 : 1) + dictionaryBytes + sizeBytes
   for (let isLast = false; !isLast && at <= size;) {
     const header = (await numberAt(handle, at)) % 2 ** 24
     isLast = header % 2 === 1
     const isRepeatedByte = ((header >> 1) & 3) === 1
     at += 3 + (isRepeatedByte ? 1 : header >> 3)
   }
-  return at + ((flags & 4) === 0 ? 0 : 4)
+  const hasChecksum = (flags & 4) !== 0
+  return at + (hasChecksum ? 4 : 0)
 }
 
 /** Four bytes, the lowest first. Those after the end of the file are 0. */

@@ -16,7 +16,7 @@ import { ReplayRows } from './replay-rows.ts'
 import { isSent, readSentLine } from './sent-rows.ts'
 import { SERVER_FORMATS, type ServerFormat } from './server-logs.ts'
 
-/** A server's log may begin with other messages, or in the middle of a line. */
+/** The format is looked for in this many rows. A server's log may begin with other messages, or in the middle of a line. */
 const FIRST_ROWS = 500
 const OTHER_FORMATS = [
   'a table of Paceline, sai3-bench or warp',
@@ -33,6 +33,7 @@ export async function readReplayRows(log: string, most = REPLAYED_OPS_MAX): Prom
   try {
     const offsets = await clockOffsets(log)
     const files = await filesOf(log)
+    // An unknown format is refused before the slow counting.
     for (const file of files) await formatOf(file)
     await checkLength(files, most)
     for (const file of files) await readFileInto(rows, file, offsets)
@@ -200,11 +201,11 @@ export async function eachWholeLine(
   format: string,
   read: (line: string, number: number) => boolean,
 ): Promise<boolean> {
-  let damaged = 0
+  let damagedLine = 0
   const isWhole = await eachLine(file, (line, number) => {
-    if (damaged > 0)
-      throw new IoError('BAD_LOG', `${file}:${damaged}: this line isn't in ${format}. Correct or remove it`)
-    if (isRow(line) && !read(line, number)) damaged = number
+    if (damagedLine > 0)
+      throw new IoError('BAD_LOG', `${file}:${damagedLine}: this line isn't in ${format}. Correct or remove it`)
+    if (isRow(line) && !read(line, number)) damagedLine = number
   })
-  return isWhole && damaged === 0
+  return isWhole && damagedLine === 0
 }

@@ -34,13 +34,10 @@ export async function readInOrder(log: string, putBytes?: number): Promise<{ row
     }
     rows.bytes[at] = putBytes
   }
-  return { rows, order: await sorted(rows.starts.subarray(0, rows.count)) }
+  return { rows, order: await positionsByTime(rows.starts.subarray(0, rows.count)) }
 }
 
-/**
- * Packs operations that a stage has chosen itself into a log for lanes to replay. They must be in order, and their objects directly in
- * `folders`.
- */
+/** Packs a stage's own operations into a log for lanes to replay. They must be in order, and their objects directly in `folders`. */
 export async function ownLog(rows: ReplayRows, folders: readonly string[]): Promise<ReplayLog> {
   const names: { path: string; base: number }[] = []
   await forEachInSlices(rows.uris.keys(), (uri) => {
@@ -53,8 +50,8 @@ export async function ownLog(rows: ReplayRows, folders: readonly string[]): Prom
 
 const DIGIT_BITS = 16
 
-/** Positions in order of time. Sorts by microseconds, digit by digit, with pauses in between. */
-async function sorted(starts: Float64Array): Promise<Uint32Array> {
+/** Returns the positions in order of time. It is a stable radix sort by microseconds, because that can yield to the event loop. */
+async function positionsByTime(starts: Float64Array): Promise<Uint32Array> {
   let [first, last] = [Number.POSITIVE_INFINITY, 0]
   for (const start of starts) {
     if (start < first) first = start
@@ -65,6 +62,7 @@ async function sorted(starts: Float64Array): Promise<Uint32Array> {
   for (let unit = 1; unit <= (last - first) * 1000; unit *= 2 ** DIGIT_BITS) {
     const digitOf = (at: number): number =>
       Math.floor(Math.floor(((starts[at] ?? 0) - first) * 1000) / unit) % 2 ** DIGIT_BITS
+    // It first counts each digit. The sums of those counts then say where the next row with a digit goes.
     const places = new Uint32Array(2 ** DIGIT_BITS + 1)
     await forEachInSlices(order, (at) => {
       const value = digitOf(at)
@@ -89,57 +87,50 @@ interface Packing {
   readonly before?: Float64Array
 }
 
-/** Returns the rows at these positions in shared memory. */
+/** Returns the rows at these positions in shared memory. `ReplayLog` describes the columns. */
 export async function packed(
   rows: ReplayRows,
   order: Uint32Array,
   { first = rows.starts[order[0] ?? 0] ?? 0, before }: Packing = {},
 ): Promise<Omit<ReplayLog, 'names' | 'warnings'>> {
   const count = order.length
-  const words = (): SharedArrayBuffer => new SharedArrayBuffer(4 * count)
-  const doubles = (): SharedArrayBuffer => new SharedArrayBuffer(8 * count)
-  const log = {
-    count,
-    ops: new SharedArrayBuffer(count),
-    nameOf: words(),
-    bytes: doubles(),
-    sizes: doubles(),
-    starts: doubles(),
-    after: words(),
-    shares: words(),
-  }
-  const [ops, nameOf, after, shares] = [
-    new Uint8Array(log.ops),
-    new Uint32Array(log.nameOf),
-    new Uint32Array(log.after),
-    new Uint32Array(log.shares),
-  ]
-  const [bytes, sizes, starts] = [
-    new Float64Array(log.bytes),
-    new Float64Array(log.sizes),
-    new Float64Array(log.starts),
-  ]
-  const latest = before?.slice() ?? new Float64Array(rows.uris.size).fill(-1)
-  const [all, writes] = [new Uint32Array(rows.uris.size), new Uint32Array(rows.uris.size)]
+  const ops = new Uint8Array(new SharedArrayBuffer(count))
+  const words = () => new Uint32Array(new SharedArrayBuffer(4 * count))
+  const doubles = () => new Float64Array(new SharedArrayBuffer(8 * count))
+  const [nameOf, after, shares] = [words(), words(), words()]
+  const [bytes, sizes, starts] = [doubles(), doubles(), doubles()]
+
+  // For each object: its size, and its operations and writes up to the current row.
+  const sizeNow = before?.slice() ?? new Float64Array(rows.uris.size).fill(-1)
+  const [opsSoFar, writesSoFar] = [new Uint32Array(rows.uris.size), new Uint32Array(rows.uris.size)]
   await forEachInSlices(order, (from, to) => {
     const [op, name] = [rows.ops[from] ?? 0, rows.names[from] ?? 0]
     ops[to] = op
     nameOf[to] = name
     bytes[to] = rows.bytes[from] ?? 0
     starts[to] = (rows.starts[from] ?? 0) - first
-    sizes[to] = latest[name] ?? -1
-    if (op === PUT || op === DELETE) latest[name] = op === PUT ? (bytes[to] ?? 0) : -1
+    sizes[to] = sizeNow[name] ?? -1
+    if (op === PUT || op === DELETE) sizeNow[name] = op === PUT ? (bytes[to] ?? 0) : -1
 
     const isWrite = isWriting(op)
-    after[to] = (isWrite ? all[name] : writes[name]) ?? 0
-    all[name] = (all[name] ?? 0) + 1
-    if (isWrite) writes[name] = (writes[name] ?? 0) + 1
+    after[to] = (isWrite ? opsSoFar[name] : writesSoFar[name]) ?? 0
+    opsSoFar[name] = (opsSoFar[name] ?? 0) + 1
+    if (isWrite) writesSoFar[name] = (writesSoFar[name] ?? 0) + 1
   })
   // One agent does everything on an object that changes, because only there the order is kept.
   await forEachInSlices(nameOf, (name, at) => {
-    shares[at] = (writes[name] ?? 0) > 0 ? name : at
+    shares[at] = (writesSoFar[name] ?? 0) > 0 ? name : at
   })
-  return log
+  return {
+    count,
+    ops: ops.buffer,
+    nameOf: nameOf.buffer,
+    bytes: bytes.buffer,
+    sizes: sizes.buffer,
+    starts: starts.buffer,
+    after: after.buffer,
+    shares: shares.buffer,
+  }
 }
 
 interface Places {
@@ -168,7 +159,7 @@ export async function placesIn(
     if (!uri.startsWith(start) || (uri === start && !uri.endsWith('/'))) {
       throw new IoError('BAD_LOG', `${log} has an object outside ${prefix}, which the target stands for: ${uri}`)
     }
-    // A name is data, and must not lead out of the target.
+    // A name must not lead out of the target, so each `..` between slashes is escaped.
     names.push({ path: uri.slice(start.length).replace(/(?<=^|\/)\.\.(?=\/|$)/g, '%2E%2E'), base: 0 })
   })
   return { bases: [asFolder(target)], names }

@@ -43,6 +43,7 @@ interface Request extends Omit<LoggedRow, 'op'> {
   readonly names?: readonly string[] | undefined
 }
 
+/** `sign`: what identifies a line of this format. Default: any line that `parse` accepts. */
 function formatOf(name: string, parse: (line: string) => Request | 'damaged', sign?: RegExp): ServerFormat {
   return {
     name,
@@ -100,7 +101,7 @@ function numberOf(text: string | undefined): number | undefined {
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined
 }
 
-/** Owner, bucket, time, address, requester, ID, operation, key, request, status, error, bytes sent and size. More fields follow. */
+/** As in `OWNER BUCKET [TIME] ADDRESS USER ID REST.GET.OBJECT KEY "GET /KEY HTTP/1.1" STATUS ERROR SENT SIZE`. More fields follow. */
 const AWS_LINE =
   /^\S+ (\S+) \[([^\]]+)\] \S+ \S+ \S+ ([A-Z0-9_]+\.[\w.]+) (\S+) (?:"(.*?)"|-) (\d{3}|-) \S+ (\S+) (\S+)/
 const AWS_OPS: Readonly<Record<string, Request['op']>> = {
@@ -187,12 +188,12 @@ function parseMinio(line: string): Request | 'damaged' {
   }
 }
 
-/** A replayed listing reads all its pages. */
+/** Whether a request continues a listing. It isn't replayed, because a replayed listing reads all its pages itself. */
 function isFurtherPage(query: URLSearchParams): boolean {
   return Boolean(query.get('continuation-token') ?? query.get('marker'))
 }
 
-/** Address, identity, user, time, request, status and bytes. */
+/** As in `ADDRESS - USER [TIME] "GET /photos/a.jpg HTTP/1.1" STATUS BYTES`. It captures the last four. */
 const COMBINED = /\S+ \S+ .*?\[(\d\d\/[^\]]+)\] "((?:[^"\\]|\\.)*)" (\d{3}) (\d+|-)/
 const NGINX_LINE = new RegExp(`^${COMBINED.source}`)
 const CEPH_SIGN = / beast: 0x\w+: /
@@ -206,12 +207,14 @@ function parseCombined(match: RegExpExecArray | null, hasPutSizes: boolean): Req
   const [, time, request = '', status, sent] = match ?? []
   if (time === undefined) return 'damaged'
 
+  // nginx logs an odd byte as `\xC3`.
   const [method = '', target = ''] = request.replaceAll('\\x', '%').split(' ')
   // The request to a proxy names its host, and may have a login.
   const path = decoded(target.replace(/^\w+:\/\/[^/]*/, '').replace(/[?#].*/, '')).slice(1)
   const query = queryOf(target)
   const op = operationOf(method, path, query)
-  const name = op === 'list' ? `/${path.replace(/(?<=[^/])$/, '/')}${folderOf(query.get('prefix'))}` : `/${path}`
+  const asFolder = path === '' || path.endsWith('/') ? path : `${path}/`
+  const name = op === 'list' ? `/${asFolder}${folderOf(query.get('prefix'))}` : `/${path}`
   const bytes = op === 'get' || hasPutSizes ? (numberOf(sent) ?? 0) : Number.NaN
   return { op, name, bytes, at: timeOf(time), status: Number(status) }
 }

@@ -21,22 +21,23 @@ import { volumeMarks } from './volume-marks.ts'
 const AGAIN_MS = 1000
 const RESUME_ADVICE = 'Mount the former volume, and resume again. To test another one, run the plan from its start'
 
+/** A target's mount. `marks` identify its volume, such as a UUID. `mountPoint` is empty if the system doesn't show its mounts. */
 type Known = Data<typeof mountSchema>
 
-/** Remembers the mount and the volume that each target is on, and notices when a volume is no longer mounted or is another one. */
 export class KnownMounts {
   readonly #channel: Channel
   readonly #mountOf: typeof mountOf
-  readonly #takesMarks: boolean
+  readonly #readsMarks: boolean
   readonly #known = new Map<string, Known>()
   /** What a former process has found, until this one finds the same. */
   #inherited: readonly Known[] = []
-  #isTold = true
-  #isReported = true
+  /** Whether the next agents, and a final result, have all that is known. */
+  #isSentToAgents = true
+  #isInResult = true
 
-  /** `takesMarks`: each look compares the marks. They are read from the device, so other plans only do that after a command. */
-  constructor(channel: Channel, find = mountOf, takesMarks = true) {
-    this.#takesMarks = takesMarks
+  /** `readsMarks`: each look compares the volume's marks. That reads the device, so without it only the look after a command does. */
+  constructor(channel: Channel, find = mountOf, readsMarks = true) {
+    this.#readsMarks = readsMarks
     this.#channel = channel
     this.#mountOf = find
   }
@@ -46,11 +47,10 @@ export class KnownMounts {
     if (!this.#known.has(uri) && this.#known.size < TARGETS_MAX) this.#learn(this.#look(uri, folder))
   }
 
-  /**
-   * Remembers the mounts of a stage's folders, which may be outside the targets, or on a mount below one. Call it when they have answered.
-   */
+  /** Remembers the mounts of a stage's folders, which may differ from those of the targets. Call it when the folders have answered. */
   noteFolders(uris: readonly string[]): void {
     for (const uri of uris) {
+      // Half of the room stays free for targets.
       if (this.#known.size >= TARGETS_MAX / 2) return
       if (this.#known.has(uri)) continue
 
@@ -68,8 +68,8 @@ export class KnownMounts {
 
   /** Returns the known mounts as a field of a result; nothing once a final result has all that is known. */
   forResult(isFinal: boolean): Pick<StageResult, 'mounts'> {
-    if (this.#isReported) return {}
-    this.#isReported = isFinal
+    if (this.#isInResult) return {}
+    this.#isInResult = isFinal
     return { mounts: [...this.#known.values()] }
   }
 
@@ -89,42 +89,37 @@ export class KnownMounts {
     }
   }
 
-  #look(uri: string, folder: string, takesMarks = true): Known {
+  #look(uri: string, folder: string, readsMarks = true): Known {
     const mount = this.#mountOf(folder)
     const { mountPoint = '', fileSystem = '' } = mount ?? {}
-    return { uri, folder, mountPoint, fileSystem, marks: mount && takesMarks ? volumeMarks(mount) : {} }
+    return { uri, folder, mountPoint, fileSystem, marks: mount && readsMarks ? volumeMarks(mount) : {} }
   }
 
   #learn(found: Known): void {
     this.#known.set(found.uri, found)
-    this.#isReported = false
-    this.#isTold = false
+    this.#isInResult = false
+    this.#isSentToAgents = false
   }
 
-  /**
-   * Takes over the mounts that this agent's former process has found, in place of what this one has found so far. Call it after the
-   * handover.
-   */
+  /** Replaces the known mounts by those that this agent's former process has found. Call it after the handover. */
   inherit(agent: string): void {
     this.#inherited = this.#channel.snapshot(mountsTopic).find((one) => one.agent === agent)?.all ?? []
     for (const one of this.#inherited) this.#known.set(one.uri, one)
-    this.#isTold = false
+    this.#isSentToAgents = false
   }
 
-  /**
-   * Returns an error if the volume of one of these targets is no longer mounted; null if they are still on their mounts. It doesn't wait
-   * for the storage.
-   */
-  fault(uris: readonly string[], takesMarks = this.#takesMarks): IoError | null {
+  /** Returns an error if the volume of one of these targets is no longer mounted; otherwise null. It doesn't wait for the storage. */
+  fault(uris: readonly string[], readsMarks = this.#readsMarks): IoError | null {
     for (const known of uris.flatMap((uri) => this.#known.get(uri) ?? [])) {
       const { uri, folder, mountPoint } = known
-      const found = this.#look(uri, folder, takesMarks)
+      const found = this.#look(uri, folder, readsMarks)
       if (found.mountPoint === '') continue
       const change = changeOf(known, found)
       // A command of the plan may mount a volume, or another one in its place. After a restart, nobody has asked for that.
       const isReplaced = found.mountPoint === mountPoint && !this.#inherited.includes(known)
+      const isMountedBelow = found.mountPoint.length > mountPoint.length
       if (change === undefined) this.#inherited = this.#inherited.filter((one) => one !== known)
-      else if (isReplaced || found.mountPoint.length > mountPoint.length) this.#learn(this.#look(uri, folder))
+      else if (isReplaced || isMountedBelow) this.#learn(this.#look(uri, folder))
       else {
         const advice =
           'The stage has written nothing. Mount the volume; after a restart, do that before the agent starts'
@@ -136,8 +131,8 @@ export class KnownMounts {
 
   /** Sends the known mounts to the next agents if there is news. Call it when a stage starts. */
   tell(context: StageContext, closing: AbortSignal): void {
-    if (this.#isTold) return
-    this.#isTold = true
+    if (this.#isSentToAgents) return
+    this.#isSentToAgents = true
     const state = { agent: context.agent, sequence: context.sequence, all: [...this.#known.values()] }
     const send = (): void => this.#channel.send(mountsTopic, state, nextAgents(context, WITNESSES))
     send()
@@ -145,12 +140,12 @@ export class KnownMounts {
   }
 }
 
-/** Without links. Null for object storage, and for a place about which the stage itself will complain. */
+/** Returns a URI's path without links. Null for object storage, and for a place about which the stage itself will complain. */
 function folderOf(uri: string): string | null {
   return orElse(() => (kindOf(uri) === 'files' ? resolvePath(parseUri(uri).path) : null), null)
 }
 
-/** Undefined if nothing shows that these are two file systems. */
+/** Says how a mount has changed. Undefined if nothing shows that these are two file systems. */
 function changeOf({ mountPoint, fileSystem, marks }: Known, found: Known): string | undefined {
   if (found.mountPoint !== mountPoint || found.fileSystem !== fileSystem)
     return `it was on ${fileSystem} at ${mountPoint}, and is now on ${found.fileSystem} at ${found.mountPoint}`

@@ -40,6 +40,8 @@ export function signOfMissingMount(folder: string, host: HostView): MissingMount
   const listed = unmountedAbove(folder, mounted, host)
   if (listed !== undefined) return { sign: 'fstab', folder, mountPoint: listed }
   if (mounted !== '/' || host.usual.some((one) => isIn(folder, one))) return null
+
+  // The folder is on the root file system. Find the nearest folder that exists, and the first one below it that the plan would create.
   let [existing, firstMissing] = [folder, folder]
   while (existing !== '/' && !host.exists(existing)) [existing, firstMissing] = [path.dirname(existing), existing]
   if (existing !== folder && ['/', ...FOR_MOUNTS].includes(existing)) {
@@ -51,7 +53,7 @@ export function signOfMissingMount(folder: string, host: HostView): MissingMount
   return { sign: existing === folder ? 'empty' : 'created', folder, mountPoint: existing }
 }
 
-/** Returns the mount point of fstab between a folder and the one that it is on now, which is `mounted`. */
+/** Returns a mount point that fstab lists at or above `folder`, and below `mounted`, which is the mount point that the folder is on now. */
 function unmountedAbove(folder: string, mounted: string, host: HostView): string | undefined {
   // fstab may name a link, as /home is on some systems. Only paths on file systems that are known to answer are followed.
   const mayFollow = (one: string): boolean => ['/', mounted].includes(host.mountPointOf(one) ?? '')
@@ -91,7 +93,7 @@ export function checkMounted(places: readonly string[], safeguards: Safeguards |
   for (const fault of unmountedAmong(places, safeguards).values()) throw fault
 }
 
-/** It only compares two tables, so it touches no storage. */
+/** Whether fstab lists anything that isn't mounted. It only compares two tables, so it touches no storage. */
 function lacksAnyMount(host: HostView): boolean {
   return mountPointsIn(host.fstab).some((one) => host.mountPointOf(one) !== one)
 }
@@ -101,6 +103,7 @@ function pathIn(place: string): string | null {
   return place.startsWith('/') ? place : orElse(() => localPath(place), null)
 }
 
+/** Returns the second field of each line that isn't a comment, if that field is a path. */
 function mountPointsIn(fstab: string): string[] {
   const fields = [...fstab.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)]
   return fields.map(([, mountPoint = '']) => path.resolve(unescaped(mountPoint)))
@@ -128,10 +131,7 @@ function hasNoEntry(folder: string): boolean {
   return entries.readSync() === null
 }
 
-/**
- * Looks for signs of a forgotten mount in a plan's folders. It remembers them for the later stages, because the first stage creates the
- * folders.
- */
+/** Looks for signs of a forgotten mount in a plan's folders. It remembers them, because the first stage creates those folders. */
 export class MissingMounts {
   readonly #signs = new Map<string, MissingMount | null>()
   readonly #passed = new Set<string>()
@@ -144,7 +144,7 @@ export class MissingMounts {
     const fresh = places.filter((place) => !this.#passed.has(place) && pathIn(place) !== null)
     const answering: string[] = []
     for (const place of fresh.length > 0 && lacksAnyMount(thisHost()) ? fresh : []) {
-      // What hangs is a mount.
+      // A place that hangs must be on a mount, so it passes.
       if (await isAnswering([place])) answering.push(place)
     }
 

@@ -79,7 +79,9 @@ export async function answerOf<Answer>(base: string, ask: () => Promise<Answer>,
   const giveUpAt = now() + answerMs
   for (let tries = 1; ; tries++) {
     try {
-      return await whileMoving(base, Math.ceil((giveUpAt - now()) / 100) * 100, () => 0, ask(), signal)
+      // It is rounded, because the error names it.
+      const leftMs = Math.ceil((giveUpAt - now()) / 100) * 100
+      return await whileMoving(base, leftMs, () => 0, ask(), signal)
     } catch (error) {
       const mayRepeat = !isFinalAnswer(error) && (tries < TRIES || isOverload(classOf(error)))
       if (!mayRepeat || now() >= giveUpAt) throw error
@@ -88,13 +90,16 @@ export async function answerOf<Answer>(base: string, ask: () => Promise<Answer>,
   }
 }
 
-/** Waits until another plan's lock is gone or counts as dead. Throws IoError IN_USE, and what `answerOf` throws. */
+/**
+ * Waits until another plan's lock is gone or counts as dead. Each renewal changes the file's stamp. If the stamp changes, the holder is
+ * alive, and this throws IoError IN_USE. If it stays the same for long enough, `judgeHolder` decides. It also throws what `answerOf` throws.
+ */
 export async function untilFree(folder: Pick<Folder, 'base' | 'files'>, lock: string, waiting: Waiting): Promise<Look> {
   const { signature, signal, onWait } = waiting
   const stamps = new Set<string>()
   let silentMs = 0
-  let isTold = false
-  using _told = atEnd(() => isTold && onWait(null))
+  let hasReportedWait = false
+  using _reportsEnd = atEnd(() => hasReportedWait && onWait(null))
   for (let lastLookAt = now(); ;) {
     const lookedAt = now()
     const file = await answerOf(folder.base, () => folder.files.read(lock), waiting)
@@ -107,7 +112,7 @@ export async function untilFree(folder: Pick<Folder, 'base' | 'files'>, lock: st
 
     const run = runIn(file.text)
     const isOwnRun = run === runIn(signature)
-    // Only a run with this ID writes that lock. It may be unreadable for this user, or still be empty, but it has no other text.
+    // Only a run with this ID writes the lock of the ID. So if the file has any other text, no live run holds it.
     if (isRunLock(lock) && file.text && !isOwnRun) return { lookedAt, holder: 'a killed run' }
 
     const finding = judgeHolder(file.holder, isOwnRun && waiting.continuesRun)
@@ -121,11 +126,12 @@ export async function untilFree(folder: Pick<Folder, 'base' | 'files'>, lock: st
       )
     }
     // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
-    if (stamps.size > (run === null || isOwnRun ? 2 : 1)) throw inUse(folder, lock, run, 'Wait until it ends')
+    const harmlessChanges = run === null || isOwnRun ? 1 : 0
+    if (stamps.size > 1 + harmlessChanges) throw inUse(folder, lock, run, 'Wait until it ends')
 
     const isLate = silentMs >= RENEWED_MS
     if (isLate) onWait(folder.base)
-    isTold ||= isLate
+    hasReportedWait ||= isLate
     await sleep(isLate ? SLOW_LOOK_MS : LOOK_MS, signal)
   }
 }

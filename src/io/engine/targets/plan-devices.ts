@@ -1,4 +1,4 @@
-/** The block devices that a plan uses on this agent: which are held for writing, and what people are told about them. */
+/** Checks the block devices that a plan uses on this agent, holds them while stages write to them, and describes them to the submitter. */
 
 import os from 'node:os'
 import { IoError, orElse } from '../../../shared/io-errors.ts'
@@ -37,19 +37,15 @@ export interface OpRegion extends Region {
 
 const nameOf = (uri: string): string => devicePath(uri) ?? uri
 
-/**
- * Keeps track of the block devices that a plan uses on this agent. It checks that each may be used and is the same as before a restart,
- * holds it while stages write to it, and describes it to the submitter.
- */
 export class PlanDevices {
   readonly #containment: Containment
   readonly #channel: Channel
   /** By the device's number, because it may have several names. `sequence`: of the last stage that writes to it. */
   readonly #held = new Map<string, { readonly held: HeldDevice; readonly sequence: number }>()
-  /** By path: the first description, or null once it has been sent. */
-  readonly #untold = new Map<string, string | null>()
+  /** By path: the description that the submitter is still to get, or null once it has been sent. */
+  readonly #unsent = new Map<string, string | null>()
   /** By the name in the plan: the latest look at each device that is known to be the right one. */
-  readonly #seen = new Map<string, SeenDevice>()
+  readonly #recognized = new Map<string, SeenDevice>()
   /** By the name in the plan: see `globalIdOf`. */
   readonly #ids = new Map<string, string>()
   /** The stages before this process came back. */
@@ -62,14 +58,11 @@ export class PlanDevices {
 
   recall(stages: readonly PastStage[]): void {
     this.#past.push(...stages)
-    // A stage that was armed before the admission has taken its device on trust.
-    if (stages.length > 0) this.#seen.clear()
+    // A stage that was armed before this process knew its past couldn't compare its device with the former one.
+    if (stages.length > 0) this.#recognized.clear()
   }
 
-  /**
-   * Checks and returns a device for a stage that only reads. Throws IoError if the device is missing, forbidden, in use, or not the one
-   * from before a restart.
-   */
+  /** Returns a device for a stage that only reads. Throws IoError if it is missing, forbidden, in use, or another one since a restart. */
   look(uri: string): Device {
     return this.#admit(uri, allowedDevice(uri, this.#containment))
   }
@@ -77,14 +70,14 @@ export class PlanDevices {
   #admit(uri: string, device: Device): Device {
     const name = nameOf(uri)
     const seen = { name, ...marksOf(device) }
-    if (this.#seen.has(name) || this.#recognizes(device, seen)) this.#seen.set(name, seen)
+    if (this.#recognized.has(name) || this.#recognizes(device, seen)) this.#recognized.set(name, seen)
     checkUnused(device)
     this.#ids.set(name, globalIdOf(device))
-    if (!this.#untold.has(device.path)) this.#untold.set(device.path, describeDevice(device))
+    if (!this.#unsent.has(device.path)) this.#unsent.set(device.path, describeDevice(device))
     return device
   }
 
-  /** False if that is unknown. Throws IoError if a former process has found another device under this name. */
+  /** Whether the name surely means the same device as before this process came back. Throws IoError if it means another one. */
   #recognizes(device: Device, seen: SeenDevice): boolean {
     const { name } = seen
     for (const stage of this.#past.toReversed()) {
@@ -97,6 +90,7 @@ export class PlanDevices {
           `Use a name in ${STABLE_NAMES}, which survives a restart`,
       )
     }
+    // No result describes the device. Names such as /dev/sdb only change when the host restarts.
     const [first] = this.#past
     const isSameBoot = first === undefined || 1000 * orElse(os.uptime, 0) > now() - first.startAt
     return isSameBoot || name.startsWith(`${STABLE_NAMES}/`)
@@ -106,7 +100,7 @@ export class PlanDevices {
    * Throws IoError unless the device is known to be the one from before a restart. Call it after `hold`, unless something else shows that.
    */
   checkRecognized(uri: string): void {
-    if (this.#seen.has(nameOf(uri))) return
+    if (this.#recognized.has(nameOf(uri))) return
     throw new IoError(
       'NOT_ALLOWED',
       `This host has restarted, and no result says which disk ${nameOf(uri)} was before, so nothing is written to it. ` +
@@ -116,7 +110,7 @@ export class PlanDevices {
 
   /** What a stage's result must carry for a later process. */
   forResult(): Pick<StageResult, 'rawDevices'> {
-    return this.#seen.size === 0 ? {} : { rawDevices: [...this.#seen.values()] }
+    return this.#recognized.size === 0 ? {} : { rawDevices: [...this.#recognized.values()] }
   }
 
   /** The global IDs of all devices that this process has looked at. The agents compare them, to learn which hosts share a device. */
@@ -140,19 +134,19 @@ export class PlanDevices {
     return { device, lost: held.lost }
   }
 
-  /** Sends what nobody has been told yet. Before the plan has started, nobody would hear it. */
+  /** Sends the descriptions of new devices to the submitter. Call it once the plan has started: nobody listens before. */
   tell(agent: string): void {
-    for (const [path, text] of this.#untold) {
+    for (const [path, text] of this.#unsent) {
       if (text !== null) this.#channel.send(deviceTopic, { agent, path, text: text.slice(0, TEXT_CHARS_MAX) })
-      this.#untold.set(path, null)
+      this.#unsent.set(path, null)
     }
   }
 
   /** Tells the submitter at once about another place that only this agent knows, unless it has done so. */
   tellPlace(agent: string, path: string, text: string): void {
-    if (this.#untold.has(path)) return
+    if (this.#unsent.has(path)) return
 
-    this.#untold.set(path, null)
+    this.#unsent.set(path, null)
     this.#channel.send(deviceTopic, { agent, path, text: text.slice(0, TEXT_CHARS_MAX) })
   }
 

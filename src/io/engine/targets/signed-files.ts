@@ -1,4 +1,4 @@
-/** The small files by which a plan shows itself on its storage: locks and markers. Each has the plan's signature, and goes when it ends. */
+/** Writes, finds and removes the small files that a plan has on its storage: locks and markers. Each contains the plan's signature. */
 
 import { describeReason, isRefusal } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
@@ -16,7 +16,7 @@ import { describeHolder, RELEASED } from './holders.ts'
 
 export const LOCK = '.paceline-in-use'
 const RUN_LOCK = `${LOCK}-run-`
-/** In `Folder.own`: the folder's lock and markers are this plan's if they have its run ID, whichever plans and agents wrote them. */
+/** A wildcard in `Folder.own`: remove all locks and markers in the folder that have this run's ID, whichever plan or agent wrote them. */
 export const ALL = '*'
 /** The time between two looks at a file that another process may write. */
 export const LOOK_MS = 100
@@ -25,10 +25,7 @@ export const PATIENCE_MS = 2000
 /** A slow storage may also be silent for this many times its usual answer. */
 const USUAL_ANSWERS = 3
 
-/**
- * Returns the name of an agent's marker: a small file that shows other agents whether they see the same storage. The name has a hash of the
- * agent's.
- */
+/** Returns the name of an agent's marker: a small file that shows other agents whether they see the same storage. */
 export const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
 
 /** Returns the name of the lock that keeps other runs with this ID out of a folder: see run-locks.ts. */
@@ -40,6 +37,7 @@ export interface WantedFolder {
   readonly base: string
   /** The name of its lock. It has none if it only gets markers. */
   readonly lock?: string | null
+  /** The agents that use the folder together. Default: all. */
   readonly sharers?: readonly string[] | undefined
   readonly store?: StoreOptions | undefined
   /** The plan only uses objects that are there already, so it goes on without a lock if it can't write one. */
@@ -49,17 +47,16 @@ export interface WantedFolder {
 export interface Folder extends WantedFolder {
   readonly lock: string | null
   readonly files: SmallFiles
-  /** What this agent has written, or taken over from a lost one. */
+  /** The files that this agent must remove at the end: it has written them, or taken them over from a lost agent. */
   readonly own: Set<string>
   /** The files that an interrupted attempt of this plan may have left. They go at the end, unless somebody has replaced them. */
   former: readonly string[]
-  /** The files of this plan that are known to be there. */
+  /** The files of this plan that are known to exist. `close` reports those that are still in this set. */
   readonly present: Set<string>
   /** After a cleanup: the levels of empty folders that only these files keep from being removed. */
   levels: number
 }
 
-/** Writes and finds a plan's lock files and markers, which contain its signature, and removes them when the plan ends. */
 export class SignedFiles {
   readonly access: StorageAccess
   /** By `keyOf`. */
@@ -69,8 +66,9 @@ export class SignedFiles {
   /** The text of this plan's files: the run ID, and what tells the plan from others with that ID, such as its `--cleanup-run`. */
   signature = ''
   isClosed = false
-  /** With those of the earlier attempts of a resumed plan, whose files it removes too. */
+  /** `signature`, and those of the earlier attempts of a resumed plan, whose files it removes too. */
   #signatures: readonly string[] = []
+  /** The line that names this process in the files: see holders.ts. */
   #holder: string | undefined
   readonly #planId: string
 
@@ -85,6 +83,7 @@ export class SignedFiles {
     this.#holder ??= describeHolder(context)
   }
 
+  /** Returns the wanted folder, and opens it at the first call. It also sets the signatures, because only a context has the run ID. */
   async open(wanted: WantedFolder, context: StageContext): Promise<Folder> {
     const { run, attempts = [] } = context
     this.introduce(context)
@@ -148,6 +147,11 @@ export class SignedFiles {
     return await whileMoving(all()[0]?.base ?? 'the plan', silenceMs, answers, work)
   }
 
+  /** Waits like `whileAnswered` for work that a stage can do without, and ignores its errors. */
+  async waitForOptional(work: Promise<unknown>): Promise<void> {
+    await this.whileAnswered(work).catch(() => {})
+  }
+
   /**
    * Removes this plan's files, and returns those that stay. It gives up after a silence of `patienceMs`. `writing`: a write that is under
    * way, and would bring a file back.
@@ -173,19 +177,22 @@ export class SignedFiles {
       }))
   }
 
-  /** Goes on after a file that the storage refuses to delete, and throws that error at the end. */
+  /** Removes the plan's files from one folder. If the storage refuses to delete one, it goes on, and throws that error at the end. */
   async #release(folder: Folder): Promise<void> {
     const { files, own, former, present, levels } = folder
     const names = new Set(own)
+    const hasWildcard = names.delete(ALL)
     // A listing may lag, so it only adds names.
-    const listed = names.delete(ALL) && !isRunLock(folder.lock) ? await files.namesStartingWith(LOCK) : []
+    const listed = hasWildcard && !isRunLock(folder.lock) ? await files.namesStartingWith(LOCK) : []
     for (const name of listed) if (!isRunLock(name)) names.add(name)
 
     let refusal: unknown
     for (const name of names.union(new Set(former))) {
       const text = (await files.read(name))?.text ?? ''
       const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.isOwn(text)
-      if (!isOwn || (text === this.signature && !names.has(name))) {
+      // Another agent of this attempt has replaced the former file, and removes it itself.
+      const isOfOtherAgent = text === this.signature && !names.has(name)
+      if (!isOwn || isOfOtherAgent) {
         present.delete(name)
         continue
       }
@@ -203,9 +210,7 @@ export class SignedFiles {
   }
 }
 
-/**
- * Returns the key of a folder with its lock in `SignedFiles.folders`. `file:` and `direct:` reach the same files, so they get the same key.
- */
+/** Returns the key of a folder and its lock in `SignedFiles.folders`. `file:` and `direct:` reach the same files, so they share a key. */
 export function keyOf({ base, lock = null }: WantedFolder): string {
   return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
 }

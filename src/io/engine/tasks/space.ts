@@ -32,10 +32,7 @@ export function checkSpaceIn(uris: readonly string[], bytes: number, safeguards:
   return checkFreeSpace(spread(uris, { bytes, inodes: 0 }), SMALLER_OBJECTS, safeguards)
 }
 
-/**
- * Checks that each file system has room for what the plan is sure to write to it, less the files that exist already. Returns notes, or
- * throws IoError NO_SPACE.
- */
+/** Checks that each file system has room for the new files that the plan is sure to write. Returns notes, or throws IoError NO_SPACE. */
 export function checkSpace(
   { space, targets, bytesNeeded, works = [] }: ValidationWork,
   context: StageContext,
@@ -50,10 +47,11 @@ export function checkSpace(
     const isOfEachAgent = space.sharing === 'isolated' && set.sharers === undefined
     const copies = isOfEachAgent ? (context.agentsOnHost ?? 1) : 1
     const bytesEach = isFilledWhole(set, works) ? meanBytes(set) : preparedBytes(set)
-    const needs = needsOf(collection, { bytesEach, copies })
+    const needs = needsOf(collection, bytesEach, copies)
 
-    const known = largest.get(collection.id) ?? []
-    if (known.length === 0 || (needs[0]?.bytes ?? 0) > (known[0]?.bytes ?? 0)) largest.set(collection.id, needs)
+    // All folders of a set need the same, so the first stands for all.
+    const [known] = largest.get(collection.id) ?? []
+    if (known === undefined || (needs[0]?.bytes ?? 0) > known.bytes) largest.set(collection.id, needs)
   }
 
   const ofPrepares = [...largest.values()].flat()
@@ -64,16 +62,11 @@ export function checkSpace(
 
 /** Checks that there is room for the objects that a resumed plan prepares again. `folder`: see `agentFolder`. Throws IoError NO_SPACE. */
 export function checkSpaceForRepairs(repairs: readonly Repair[], folder: string, safeguards?: Safeguards): void {
-  const needs = repairs.flatMap(({ set, all }) =>
-    needsOf(collectionOf(set, folder), { bytesEach: preparedBytes(set), numbers: all }),
-  )
+  const needs = repairs.flatMap(({ set, all }) => needsOf(collectionOf(set, folder), preparedBytes(set), 1, all))
   checkFreeSpace(needs, 'free some space', safeguards)
 }
 
-/**
- * Returns what a prepare adds to its folders. `isExact`: without the files that exist already. It then looks at them, and blocks the
- * thread.
- */
+/** Returns what a prepare adds to its folders. `isExact`: subtract the existing files. Looking at them blocks the thread. */
 export function growthOfPrepare(work: PrepareWork, context: StageContext, isExact: boolean): Growth[] {
   if (assumesObjects(work)) return []
 
@@ -82,7 +75,7 @@ export function growthOfPrepare(work: PrepareWork, context: StageContext, isExac
     const ofIsolated = set.sharers === undefined ? 'alike' : 'apart'
     const others = work.sharing === 'isolated' ? ofIsolated : 'together'
 
-    return needsOf(collection, { bytesEach: preparedBytes(set) }).map((need): Growth => {
+    return needsOf(collection, preparedBytes(set)).map((need): Growth => {
       const { folder, ...amount } = missingOf(isExact ? need : { ...need, existingShare: () => 0 })
       return { uri: `file://${folder}`, least: amount, most: amount, ...pace, others }
     })
@@ -135,11 +128,9 @@ function needsOfLoads(works: readonly StageWork[], context: StageContext): Space
 /** What some objects of a collection take below each of its bases. `copies`: how many agents have such objects of their own there. */
 function needsOf(
   collection: Collection,
-  {
-    bytesEach,
-    copies = 1,
-    numbers = allBelow(collection.count),
-  }: { bytesEach: number; copies?: number; numbers?: Selection },
+  bytesEach: number,
+  copies = 1,
+  numbers = allBelow(collection.count),
 ): SpaceNeed[] {
   const inodes = copies * numbers.count
   return spread(collection.bases, { bytes: inodes * bytesEach, inodes }, (base) =>
@@ -147,7 +138,7 @@ function needsOf(
   )
 }
 
-/** Objects are spread evenly over the URIs of several endpoints. */
+/** Divides `total` evenly among these URIs, and returns the needs of those on file systems. `shareIn`: the share that exists there already. */
 function spread(uris: readonly string[], total: Space, shareIn?: (base: number) => number): SpaceNeed[] {
   const part = spaceOf((resource) => total[resource] / uris.length)
   return uris.flatMap((uri, at) =>

@@ -7,12 +7,12 @@
  */
 
 import { IoError } from '../../../shared/io-errors.ts'
+import { Scope } from '../../../shared/system/scope.ts'
 import type { Ledger } from '../../../work/kinds/integrity/data.ts'
 import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
 import type { StageContext } from '../../../work/types.ts'
 import { ASKED_MAX, nextAgents } from '../../engine/channel/handover.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
-import { Scope } from '../../system/disposables.ts'
 import { PROMPT } from './tell.ts'
 
 /** A writer waits this long for its witnesses, as an agent at a barrier does for a majority, ms. */

@@ -7,6 +7,7 @@
  */
 
 import { describeReason } from '../../../shared/io-errors.ts'
+import { Scope } from '../../../shared/system/scope.ts'
 import {
   type Audited,
   DAMAGED_MAX,
@@ -20,7 +21,6 @@ import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledg
 import { findingOf, type Item, unreadView, type View, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
 import type { LeaveOut } from '../../engine/meters/call-meter.ts'
 import type { Clock } from '../../system/clock.ts'
-import { Scope } from '../../system/disposables.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, resultOf } from './audited.ts'
 import { judge, type Returned } from './judge.ts'

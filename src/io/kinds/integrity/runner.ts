@@ -2,6 +2,7 @@
 
 import { describeReason, IoError } from '../../../shared/io-errors.ts'
 import { withoutDeviceSlash } from '../../../shared/system/paths.ts'
+import { Scope } from '../../../shared/system/scope.ts'
 import { attemptOf } from '../../../work/attempts.ts'
 import {
   type Disk,
@@ -33,7 +34,7 @@ import { connectionWarnings } from '../../stores/remote.ts'
 import { isAnswering, whileMoving } from '../../system/answering.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
-import { closing, Scope } from '../../system/disposables.ts'
+import { closing } from '../../system/disposables.ts'
 import { onAnyEndpoint, openPlace, type Place } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type PastLoad } from './audit-stage.ts'

@@ -1,4 +1,9 @@
-/** Turns the description of a load into groups of files that are each used evenly. Pure. With many listed names it takes a while. */
+/**
+ * Turns the description of a load into groups of files that are each used evenly. Pure. With many listed names it takes a while.
+ *
+ * A group doesn't name its files. It has a hash of their list, and `pieces`: for each rule that divides the list, the piece that the group
+ * is in. Two groups with different pieces under the same rule have no data in common.
+ */
 
 import { leavesTrail } from '../../../../work/inventory/blocks/trails.ts'
 import { PAGE_BYTES } from '../../../../work/limits.ts'
@@ -50,6 +55,9 @@ function byWriter(group: FileGroup, writer: string | undefined): FileGroup {
   return writer === undefined ? group : { ...group, pieces: { ...group.pieces, writer: hashHex(writer) } }
 }
 
+const isShuffled = ({ shuffle }: LoadEntry | LoadPart): boolean => shuffle >= 0
+
+/** Returns the groups for one set of an entry's objects. They depend on the entry's `Order`: see lanes/load/load.ts. */
 function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): FileGroup[] {
   const { position = 0 } = entry
   const list = filesOf(part, position, context)
@@ -60,7 +68,7 @@ function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): 
   }
   if (part.items === 0) return []
 
-  const order = entry.shuffle < 0 ? 'sequential' : 'shuffled'
+  const order = isShuffled(entry) ? 'shuffled' : 'sequential'
   const group: FileGroup = {
     ...list,
     position,
@@ -78,7 +86,7 @@ function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): 
     const drawn: FileGroup = { ...group, ...unknown, order: 'random', items: blocks * part.count }
     return [inStretch(inShare(drawn, part), entry, context)]
   }
-  if (part.shuffle < 0) return [inShare(group, part)]
+  if (!isShuffled(part)) return [inShare(group, part)]
 
   // The agent's share of an epoch is a random sample of all files.
   const whole = { ...group, files: part.all, items: part.all }
@@ -102,11 +110,12 @@ function filesOf({ naming, numbers }: LoadPart, position: number, context: Stage
   return { ...listed, pieces: { ...listed.pieces, ...dealt } }
 }
 
-/** `rule`: all that decides how the group's list is divided. */
+/** Marks a group as one piece of its list. `rule`: all that decides how the list is divided. */
 function asPiece(group: FileGroup, rule: readonly unknown[], piece: number): FileGroup {
   return { ...group, pieces: { ...group.pieces, [hashHex(JSON.stringify([group.list, rule]))]: String(piece) } }
 }
 
+/** Marks a group as this agent's share: every `step`th run of files, from `first`. */
 function inShare(group: FileGroup, { first, step, run, numbers }: LoadPart): FileGroup {
   if (step === 1) return group
   if (numbers === null || numbers.table !== null || run > 1) return asPiece(group, ['share', step, run], first % step)
@@ -115,6 +124,7 @@ function inShare(group: FileGroup, { first, step, run, numbers }: LoadPart): Fil
   return { ...group, pieces: { ...group.pieces, ...everyNth(numberAt(numbers, first), step * numbers.step) } }
 }
 
+/** Narrows a group to the stretch of items that this agent's jobs go through. */
 function inStretch(group: FileGroup, entry: LoadEntry, { agents }: StageContext): FileGroup {
   const { first, step, count } = entry.stretchOf(0, 1)
   const all = itemsOf(entry)
@@ -138,7 +148,7 @@ function atRandom(group: FileGroup, { block }: LoadEntry, part: LoadPart): FileG
   return [own, among(part.end - part.low, part.foreign)].filter(({ share }) => share > 0)
 }
 
-/** Of each file. The cache holds whole pages. */
+/** Returns the blocks in each file, counted in whole pages or more. If sizes are unknown, it returns 1 and some files to ask for theirs. */
 function blocksIn({ naming, numbers }: LoadPart, block: number): { blocks: number; unsized?: string[] } {
   if (block > 0 && naming.kind === 'numbered' && numbers !== null) {
     const sizes = samplesBelow(numbers.count).map((at) => naming.collection.sizeOf(numberAt(numbers, at)))
@@ -173,6 +183,7 @@ function inBands(group: FileGroup, skew: Skew): FileGroup[] {
   })
 }
 
+/** Returns the number of ranks and the weight of each band: hot and cold, or for Zipf the ranks 1 to 3, 4 to 15, and so on. */
 function bandsOf({ count, hotRanks, hotShare, exponent }: Skew): { ranks: number; weight: number }[] {
   if (hotRanks > 0) {
     return [
