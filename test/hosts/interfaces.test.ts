@@ -80,6 +80,17 @@ describe.skipIf(whyNoNamespaces() !== null)('two network cards', { timeout: 180_
     expect(stageOf(summary, 'get').endpoints.map(({ ops }) => ops > 0)).toEqual([true, true])
   })
 
+  it('work without rules if each has an endpoint in a subnet of its own', async () => {
+    await using site = await twoCards()
+    shell(site.net.hub, 'ip link set second0 nomaster; ip address add 10.79.0.254/24 dev second0')
+    shell(site.client, 'ip address flush dev eth1; ip address add 10.79.0.1/24 dev eth1')
+    const [near, far] = [site.server, '10.79.0.254'].map((host) => `http://${host}:${PORTS.first}`)
+
+    const refused = await site.run(`${LOAD} ${BOTH} --endpoint ${near}`)
+    expect([refused.code, refused.printed]).toEqual([1, expect.stringContaining('Add an endpoint in 10.79.0.0/24')])
+    expectBothFull(summaryOf(await site.run(`${LOAD} ${BOTH} --endpoint ${near},${far}`)))
+  })
+
   it('work through a proxy, whose routes are the ones that count', async () => {
     await using site = await twoCards()
     const line = `${LOAD} ${BOTH} --endpoint http://behind.test:9000 --proxy`

@@ -50,9 +50,14 @@ interface Card extends HostInterface {
   readonly source: OwnAddress
 }
 
-/** Returns the source addresses for the connections of one stage. Throws IoError BAD_INTERFACE, or NOT_REACHABLE for an unknown name. */
-export async function sourcesFor(use: InterfaceUse): Promise<Sources> {
-  const { cards } = await findCards(use)
+/**
+ * Returns the source addresses for the connections of one stage, or undefined if they need none. Throws IoError BAD_INTERFACE, or
+ * NOT_REACHABLE for an unknown name.
+ */
+export async function sourcesFor(use: InterfaceUse): Promise<Sources | undefined> {
+  const { cards } = await findCards(use, 'stage')
+  if (cards.length === 0) return undefined
+
   const addresses = cards.map(({ source }) => source.address)
   return { addresses, busy: new Int32Array(new SharedArrayBuffer(4 * addresses.length)) }
 }
@@ -62,7 +67,7 @@ export async function sourcesFor(use: InterfaceUse): Promise<Sources> {
  * to the stages, because it may still be starting.
  */
 export async function tryInterfaces(use: InterfaceUse): Promise<void> {
-  const { cards, peers } = await findCards(use)
+  const { cards, peers } = await findCards(use, 'plan')
 
   const tryPeer = async ({ host, port, addresses: [address = host] }: Peer): Promise<void> => {
     const faults = await Promise.all(cards.map(({ source }) => connectionFault(source.address, address, port)))
@@ -77,7 +82,8 @@ export async function tryInterfaces(use: InterfaceUse): Promise<void> {
   await Promise.all(peers.map(tryPeer))
 }
 
-async function findCards(use: InterfaceUse): Promise<{ cards: Card[]; peers: Peer[] }> {
+/** Returns no cards if the routes choose them anyway. `scope`: whether `use` has the servers of the whole plan, or only those of a stage. */
+async function findCards(use: InterfaceUse, scope: 'plan' | 'stage'): Promise<{ cards: Card[]; peers: Peer[] }> {
   const all = await readInterfaces()
   const named = use.names.map((name) => usableInterface(name, all))
   const found = await peersOf(use)
@@ -93,7 +99,13 @@ async function findCards(use: InterfaceUse): Promise<{ cards: Card[]; peers: Pee
     return { ...one, source: near ?? (own[0] as OwnAddress) }
   })
 
-  await checkWays(cards, remotes, all)
+  const wrong = await wrongWays(cards, remotes)
+  // If each card has a subnet with servers of its own, the routes spread the connections. A single stage may use only some of those.
+  const hasOwnServer = ({ source }: Card): boolean => remotes.some((remote) => isInSubnet(remote, source))
+  const isByRoutes = wrong.length > 0 && remotes.every((remote) => hasOwnCard(remote, cards, wrong))
+  if (isByRoutes && (scope === 'stage' || cards.every(hasOwnServer))) return { cards: [], peers: [] }
+
+  await refuseDetours(cards, wrong, all)
   return { cards, peers }
 }
 
@@ -164,17 +176,34 @@ interface Detour {
   readonly commands: readonly string[]
 }
 
-/** Throws if requests would leave, or responses arrive, through another interface. One refusal has all commands that the host needs. */
-async function checkWays(
-  cards: readonly Card[],
-  remotes: readonly string[],
-  all: readonly HostInterface[],
-): Promise<void> {
+/** The route that requests from a card's address would take to a server. */
+interface Way {
+  readonly card: Card
+  readonly remote: string
+  readonly route: KernelRoute | null
+}
+
+/** Returns the ways that don't leave through their card. */
+async function wrongWays(cards: readonly Card[], remotes: readonly string[]): Promise<Way[]> {
   const ways = cards.flatMap((card) => remotes.map((remote) => ({ card, remote })))
   const routes = await readRoutes(ways.map(({ card, remote }) => `${remote} from ${card.source.address}`))
-  const wrong = ways
+  return ways
     .map((way, at) => ({ ...way, route: routes[at] ?? null }))
     .filter(({ card, route }) => route?.device !== card.name)
+}
+
+/** Tells whether a server is in the subnet of exactly one card, and is reached through that. */
+function hasOwnCard(remote: string, cards: readonly Card[], wrong: readonly Way[]): boolean {
+  const near = cards.filter(({ source }) => isInSubnet(remote, source))
+  return near.length === 1 && !wrong.some((way) => way.remote === remote && way.card === near[0])
+}
+
+/** Throws if requests would leave, or responses arrive, through another interface. One refusal has all commands that the host needs. */
+async function refuseDetours(
+  cards: readonly Card[],
+  wrong: readonly Way[],
+  all: readonly HostInterface[],
+): Promise<void> {
   const forced = wrong.length === 0 ? [] : await readRoutes(wrong.map((one) => `${one.remote} oif ${one.card.name}`))
 
   const detours = [
@@ -211,9 +240,10 @@ function detourOfRequests(card: Card, remote: string, route: KernelRoute | null,
   const commands = [...own, `${ip} route replace default via ${gateway ?? 'ROUTER'} dev ${name} ${table}`]
   if (gateway !== null) return { what, commands }
 
-  const choice =
-    'If each endpoint is in the subnet of one interface, leave out the interfaces: the routes already use all'
-  return { what: `${what}. ${choice}. Otherwise, ROUTER is the router in ${subnetOf(source)}`, commands }
+  return {
+    what: `${what}. Add an endpoint in ${subnetOf(source)}, or use the router of that subnet as ROUTER`,
+    commands,
+  }
 }
 
 /** Any interface in the card's subnet may answer ARP requests for the card's address, and then gets its responses. IPv6 has no such rule. */
