@@ -135,7 +135,7 @@ export const STORAGE_CAUSES = {
     adviceFor: {
       line: 'To measure the storage, use direct:// instead of file://',
       job: 'To measure the storage, set direct=1',
-      log: 'A captured log uses the cache as its program did. With another log, use a target with direct://',
+      log: "That is right for a captured log, whose program used the cache too. For a server's log, use direct://",
     },
   },
   CACHE_REFILLED: {

@@ -213,7 +213,7 @@ async function refuseDetours(
   if (detours[0] === undefined) return
 
   const commands = new Set(detours.flatMap((one) => one.commands))
-  throw refusal(`${detours[0].what}. As root on this host, run: ${[...commands].join('; ')}`)
+  throw refusal(`${detours[0].what}. As root on this host, run "${[...commands].join('; ')}", and start again`)
 }
 
 /** `route`: the one that requests would take. `forced`: one that leaves through the card, which may know the card's gateway. */

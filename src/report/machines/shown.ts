@@ -13,7 +13,7 @@ export const SIDE_WORDS: Readonly<Record<Side, string>> = { clients: 'client', s
 const OF_BOTH_SIDES = ['CPU', 'link', 'network']
 
 const NOTES = [
-  "Each row has the means of its own measured time, without the warm-up. CPU, link and network are those of the busiest machine, and a link's share is that of its busier direction.",
+  "Each row has the means of its own measured time, without the warm-up. CPU, link and network are those of the busiest machine and interface, and a link's share is that of its busier direction.",
   "The counters include other programs' work. The verdict doesn't depend on them.",
 ]
 export const SERVER_NOTES = [

@@ -241,7 +241,8 @@ function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly 
     damagedLines > 0 && `The charts lack ${plural(damagedLines, 'damaged line')} of servers.jsonl.`,
     quiet.length > 0 && `Too small to draw: ${quiet.join(', ')}.`,
     drawn.has('link') && 'Link is the share of its speed, in the busier direction.',
-    drawn.has('network') && "Network traffic is the busier direction of a link whose speed isn't known.",
+    drawn.has('network') &&
+      "Network traffic is that of the busiest interface, in its busier direction. Its speed isn't known.",
     hasDisksOfSeveral && 'Disk throughput is that of one machine.',
     drawn.has('diskTime') && "Disk latency is the mean time of an operation on a machine's slowest disk.",
   ].filter((sentence) => sentence !== false)

@@ -66,7 +66,9 @@ function describeLoad({ name, iterations }: StageOutline, { stages }: RunSummary
   const first = iterations.find(({ role }) => role !== 'setup') ?? iterations[0]
   if (!first?.description) return null
 
-  const sequences = new Set(iterations.map(({ sequence }) => sequence))
+  // What a set-up writes says nothing about the load after it.
+  const described = iterations.filter(({ role }) => role !== 'setup' || first.role === 'setup')
+  const sequences = new Set(described.map(({ sequence }) => sequence))
   const agents = stages.filter(({ sequence }) => sequences.has(sequence)).flatMap((one) => one.agents)
   const writes = new Set(agents.flatMap(describeWrites))
 

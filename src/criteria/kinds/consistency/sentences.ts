@@ -127,11 +127,14 @@ export function describeHeld({
   const seen = longestMs === undefined ? '' : ', seen at once'
   const why = refusal === '' ? '' : `: ${refusal}`
   const open = undecided === 0 ? '' : ` (${formatCount(undecided)} more decided nothing${why})`
-  const extras =
-    large === undefined
-      ? ''
-      : `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${formatCount(large)} went above 8 MiB`
+  const extras = large === undefined ? '' : describeExtras(inParts, large)
   return `${name} held in ${plural(contested, 'contested round')}${where}${seen}${open}${describeSensitivity(oneIn)}${extras}`
+}
+
+function describeExtras(inParts: number, large: number): string {
+  const ofLarge =
+    large === 0 ? 'none went above 8 MiB: such puts were too slow, or failed' : `${formatCount(large)} went above 8 MiB`
+  return `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${ofLarge}`
 }
 
 function describeSensitivity(oneIn: number | undefined): string {
