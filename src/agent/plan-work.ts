@@ -18,17 +18,16 @@ import { now } from '../io/mod.ts'
 import type { MeshEvent } from '../mesh/mod.ts'
 import { inWholeRun, wholeReport } from '../results/mod.ts'
 import type { FaultFlags } from '../shared/deeds.ts'
-import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
+import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
 import { IoError } from '../shared/io-errors.ts'
-import { atMost } from '../shared/system/at-most.ts'
 import type { CommandNews } from '../work/timed-command.ts'
 import type { LeftFiles } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { Closing } from './control/client-protocol.ts'
 import { LEFT_FOLDERS_MAX } from './control/client-protocol.ts'
-import { RELEASING_MS } from './control/members-written.ts'
 import { observationOf } from './control/observations.ts'
 import { EditionExchange } from './editions/edition-exchange.ts'
+import { EndHandshake } from './end-handshake.ts'
 import type { BeforeReady } from './observer.ts'
 import { OwnFaults } from './own-faults.ts'
 import { OwnResults, type ResultOptions } from './own-results.ts'
@@ -43,16 +42,14 @@ export interface WorkOptions extends ResultOptions {
 export type PlanFinished = Extract<Output, { type: 'plan_finished' }>
 
 interface AgentEnd extends Pick<PlanFinished, 'status' | 'ending' | 'unilateral' | 'reports'> {
-  readonly exit: number
+  /** This agent leaves because of a Ctrl-C or the like. */
+  readonly isInterrupted: boolean
   /** Only after an abort: the members that may still be working. */
   readonly stillWorking?: readonly Unreported[]
 }
 
 /** How a plan ends for an agent that leaves the run. */
 export const LEFT = { code: 'left_run' } as const
-
-/** An agent whose lock files stay waits this long for a client to ask, ms. */
-const ASKED_MS = 10_000
 
 export class PlanWork {
   readonly planId: string
@@ -63,12 +60,11 @@ export class PlanWork {
   readonly #exchange: EditionExchange
   readonly #faults: OwnFaults
   readonly #results: OwnResults
-  /** The steps of the end, in their order: the engine begins to remove its lock files, all is written, and a client has heard that. */
-  readonly #releasing = Promise.withResolvers<void>()
-  readonly #written = Promise.withResolvers<Closing>()
-  readonly #clientHasHeard = Promise.withResolvers<void>()
-  /** Only set if this process was excluded, and asks to come back. The next `PlanWork` resolves it to true, and a withdrawn plan to false. */
-  #readmitted: PromiseWithResolvers<boolean> | null = null
+  readonly #handshake = new EndHandshake()
+  /** This process was excluded from the plan, and has asked to be admitted again. */
+  #asksToReturn = false
+  /** The answer to that request: this process gets its next `PlanWork`, or the plan is withdrawn. */
+  readonly #returnOutcome = Promise.withResolvers<'admitted' | 'withdrawn'>()
   /** Resolves to the exit code. Null while the plan runs. */
   #finished: Promise<number> | null = null
 
@@ -84,7 +80,7 @@ export class PlanWork {
     const self = { peer: mesh.peerId, name: agent }
     const exchange = new EditionExchange({ start, self, send: (peer, text) => mesh.posts.send(peer, text) })
     this.#exchange = exchange
-    if (previous !== null) previous.#readmitted?.resolve(true)
+    previous?.answerReturn('admitted')
     if (previous?.planId === this.planId) exchange.editions.addAllOf(previous.#exchange.editions)
     observers.editions(start.plan, exchange.editions)
 
@@ -129,16 +125,21 @@ export class PlanWork {
         this.#runtime.noteChange(event.change)
         return this.#exchange.noteChange(event.change)
       case 'plan_elsewhere':
-        if (event.isReturning && event.plan.uid === this.planId) this.#readmitted ??= Promise.withResolvers()
+        if (event.isReturning && event.plan.uid === this.planId) this.#asksToReturn = true
         return
       case 'plan_withdrawn':
-        return this.#readmitted?.resolve(false)
+        return this.answerReturn('withdrawn')
       case 'plan_finished': {
         if (event.plan.uid !== this.planId) return
         const ofAbort = event.status === 'aborted' && { stillWorking: this.stages.stillWorking(event) }
-        this.#finished ??= this.#close({ ...event, exit: EXIT_OF_STATUS[event.status], ...ofAbort })
+        this.#finished ??= this.#close({ ...event, isInterrupted: false, ...ofAbort })
       }
     }
+  }
+
+  /** Answers this process's request to be admitted again, if it has made one. `#tellNode` waits for that. */
+  answerReturn(outcome: 'admitted' | 'withdrawn'): void {
+    if (this.#asksToReturn) this.#returnOutcome.resolve(outcome)
   }
 
   /** Applies a decision of this plan, and appends it to the journal. */
@@ -171,13 +172,8 @@ export class PlanWork {
   }
 
   /** Waits for the end of a submission's plan: `written`, or `releasing` if the lock files take longer to remove. Null for another plan. */
-  async untilWritten(submission: string): Promise<Closing | null> {
-    if (submission !== this.#start.spec.submission) return null
-    await this.#releasing.promise
-    const closing = await atMost(RELEASING_MS, this.#written.promise)
-    if (closing === 'late') return { type: 'releasing' }
-    this.#clientHasHeard.resolve()
-    return closing
+  untilWritten(submission: string): Promise<Closing | null> {
+    return submission === this.#start.spec.submission ? this.#handshake.answerClient() : Promise.resolve(null)
   }
 
   /** Waits for the end of the plan on this agent, if that has begun. */
@@ -185,10 +181,11 @@ export class PlanWork {
     await this.#finished
   }
 
-  /** Ends the plan for this agent alone. Resolves to its exit code. `exit`: the code that the node asks for. */
-  async leave(exit: number): Promise<number> {
+  /** Ends the plan for this agent alone. Resolves to its exit code. Of the codes that the node may ask for, only EXIT_INTERRUPTED counts. */
+  async leave(askedExit: number): Promise<number> {
     this.stages.stop(describeEnding(LEFT), 'drop')
-    this.#finished ??= this.#close({ status: 'excluded', ending: LEFT, unilateral: false, reports: [], exit })
+    const isInterrupted = askedExit === EXIT_INTERRUPTED
+    this.#finished ??= this.#close({ status: 'excluded', ending: LEFT, unilateral: false, reports: [], isInterrupted })
     return await this.#finished
   }
 
@@ -200,8 +197,7 @@ export class PlanWork {
     const stopped = stillWorking && { stopped: this.#membersExcept(stillWorking) }
     const { verdict, isWhole, dir } = await results.complete({ status, ending, unilateral, ...stopped }, undelivered)
     // Only lost data matters more than a Ctrl-C.
-    const isInterrupted = end.exit === EXIT_INTERRUPTED && verdict !== 'data_lost'
-    const exit = isInterrupted ? EXIT_INTERRUPTED : exitOf(status, verdict)
+    const exit = end.isInterrupted && verdict !== 'data_lost' ? EXIT_INTERRUPTED : exitOf(status, verdict)
     const leftLocks = await this.#stopEngine()
 
     const mayStillWork = stillWorking?.map(({ peer: _, state: __, ...one }) => one) ?? []
@@ -212,9 +208,8 @@ export class PlanWork {
     })
     void this.#tellNode(exit, leftLocks.length > 0)
 
-    // Last, because a client that learns of it may stop this peer. `#releasing` is still open if the engine had no lock files.
-    this.#written.resolve({ type: 'written', isWhole, left: leftLocks })
-    this.#releasing.resolve()
+    // Last, because a client that learns of it may stop this peer.
+    this.#handshake.noteWritten({ type: 'written', isWhole, left: leftLocks })
     return exit
   }
 
@@ -236,7 +231,7 @@ export class PlanWork {
     let release: Promise<readonly LeftFiles[]> = Promise.resolve([])
     const onRelease = (begun: typeof release): void => {
       release = begun
-      this.#releasing.resolve()
+      this.#handshake.noteReleasing()
     }
     await this.#runtime.close(onRelease).catch((error) => observers.warn('Could not stop the engine', error))
 
@@ -249,8 +244,8 @@ export class PlanWork {
   /** Tells the node that the plan has ended, unless this process is admitted again. A node with `--once` then leaves. */
   async #tellNode(exit: number, hasLeftLocks: boolean): Promise<void> {
     // No decision says which lock files stay, so the command must first get its answer.
-    if (hasLeftLocks) await atMost(ASKED_MS, this.#clientHasHeard.promise)
-    const isBack = this.#readmitted !== null && (await this.#readmitted.promise)
+    if (hasLeftLocks) await this.#handshake.untilClientHasHeard()
+    const isBack = this.#asksToReturn && (await this.#returnOutcome.promise) === 'admitted'
     if (!isBack) this.#options.observers.planFinished(exit)
   }
 

@@ -3,11 +3,13 @@
  *
  * This file orders the calls of the agent. Read on in perform-stage.ts, which has the whole life of one stage, and then in arm-stage.ts.
  *
- * A stage is armed in three steps:
+ * To arm a stage is to start an async function, and to hold it at a gate until the start (`hold` in gate.ts). Two are held, one in the other:
  *
- * 1. The agent calls `arm`. That starts `performStage`, and holds it at its gate.
- * 2. `performStage` calls back `stage.arm`. It does so again if the reports of the other agents outdate that arming.
- * 3. Each such call queues `#armKind`, which drops the stage that was armed before, and calls `armStage`.
+ * - The whole stage is `performStage`. The agent's call of `arm` holds it once, and the agent opens its gate with `run`.
+ * - The kind's work, such as a workload with its lanes, is held by `armStage`. Only `performStage` opens this inner gate.
+ *
+ * `performStage` asks for the kind's work through `stage.arm`, which queues `#armKind`. It asks again if the reports of the other agents
+ * outdate that arming. Each time, the kind's work that was armed before is dropped.
  */
 
 import { IoError } from '../shared/io-errors.ts'
@@ -21,7 +23,7 @@ import type {
   PastStage,
   RestoreStep,
   Resumption,
-  Run,
+  RunOptions,
   StageContext,
   StageResult,
   StageWork,
@@ -53,8 +55,8 @@ class PlanEngine implements Engine {
   readonly #closing = new AbortController()
   /** Only in a resumed plan. */
   #restorer: Restorer | undefined
-  /** The stage that was armed last. It holds the lanes until it has run or is dropped. */
-  #lastArmed: HeldStage | undefined
+  /** The kind's work that was armed last. It holds the lanes until it has run or is dropped. */
+  #armedKind: HeldStage | undefined
   /** Whether the latest stage has ended, and neither failed nor was stopped. `close` then waits longer to remove the locks. */
   #hasEndedWell = false
   /** The outcome of `checkAllowed`. If it rejects, every stage fails. */
@@ -82,28 +84,37 @@ class PlanEngine implements Engine {
       arm: (currentContext) => this.#enqueue(() => this.#armKind(work, currentContext)),
       recall: (past) => this.recall([past]),
     }
-    const held = await hold((gate) => performStage(stage, gate))
+    const wholeStage = await hold((gate) => performStage(stage, gate))
     if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
 
-    const run: Run = async (options) => {
-      this.#hasEndedWell = false
-      runtime.locks.onWait = (folder) => options.onProgress?.({ ...NOT_BEGUN, lockedFolder: folder ?? undefined })
-      options.draft?.show(beforeLoad)
-      const result = await held.run(options)
-      this.#hasEndedWell = result.status === 'ok' && !options.signal.aborted
-      return result
+    return {
+      finishArming: wholeStage.finishArming,
+      // `withEditions` publishes the result so far (an edition) every second. It adds a `draft` to the options, which says how to make one.
+      run: (options) => withEditions(options, (withDraft) => this.#runHeld(wholeStage, withDraft)),
     }
-    return { finishArming: held.finishArming, run: (options) => withEditions(options, run) }
   }
 
+  /** Opens the gate of a whole stage, and notes how the stage has ended. */
+  async #runHeld(wholeStage: HeldStage, options: RunOptions): Promise<StageResult> {
+    this.#hasEndedWell = false
+    this.#runtime.locks.onWait = (folder) => options.onProgress?.({ ...NOT_BEGUN, lockedFolder: folder ?? undefined })
+    // Until the kind's work begins, the editions say that nothing has been done. By default they would say that the figures are unknown.
+    options.draft?.show(beforeLoad)
+
+    const result = await wholeStage.run(options)
+    this.#hasEndedWell = result.status === 'ok' && !options.signal.aborted
+    return result
+  }
+
+  /** Arms the kind's work in place of the one before. An error becomes the state `refused`. */
   async #armKind(work: StageWork, context: StageContext): Promise<Arming> {
     try {
-      await this.#lastArmed?.drop()
+      await this.#armedKind?.drop()
       await this.#allowed
       const armed = await armStage(work, context, this.#runtime, this.#past)
       if (armed.state !== 'ready') return armed
 
-      this.#lastArmed = armed.kind
+      this.#armedKind = armed.kind
       return { ...armed, warnings: [...(this.#restorer?.notesFor(context) ?? []), ...armed.warnings] }
     } catch (error) {
       return { state: 'refused', error }
@@ -121,11 +132,13 @@ class PlanEngine implements Engine {
     const runtime = this.#runtime
     return this.#enqueue(async () => {
       // A step may have been armed before it was left out.
-      await this.#lastArmed?.drop()
+      await this.#armedKind?.drop()
       const counted = await withLastCount({ work, context, result }, runtime.options.stages, runtime, signal)
-      // Another run may have caused the faults. The look at the locks updates `wasExposed`.
-      if (counted !== result && hasFaultyPuts(counted)) await runtime.locks.findUnheld()
-      return runtime.locks.wasExposed ? { ...counted, wasExposed: true } : counted
+      // Another run may have caused the faults that the count has found, if this plan's locks have gone.
+      if (counted !== null && hasFaultyPuts(counted)) await runtime.locks.updateWasExposed()
+
+      const latest = counted ?? result
+      return runtime.locks.wasExposed ? { ...latest, wasExposed: true } : latest
     })
   }
 
@@ -156,12 +169,12 @@ class PlanEngine implements Engine {
   async close(onRelease?: (leftFiles: Promise<readonly LeftFiles[]>) => void): Promise<void> {
     const { states, pool, locks, opLog, devices } = this.#runtime
     this.#closing.abort()
-    await this.#lastArmed?.drop()
+    await this.#armedKind?.drop()
     for (const state of states.values()) await state.close?.()
     await pool.close()
     // A stage may still be arming. Without lanes it ends soon, and must then be dropped too.
     await this.#queue
-    await this.#lastArmed?.drop()
+    await this.#armedKind?.drop()
 
     devices.releaseBefore(Number.POSITIVE_INFINITY)
     const leftFiles = locks.close(this.#hasEndedWell)

@@ -38,6 +38,19 @@ interface CleanupFlags {
   readonly isHere?: boolean
 }
 
+/** What the search for the run's result folder has found. A run has worked if it has come past its validation. */
+type Finding =
+  /** The plan file is the copy in the run's own folder, so the user has named that folder. */
+  | { readonly kind: 'named by user'; readonly earlier: EarlierRun }
+  /** The newest folder in `out` whose run has this ID, and has worked. */
+  | { readonly kind: 'found in out'; readonly earlier: EarlierRun }
+  /** Folders in `out` have this ID, but none of their runs has worked. */
+  | { readonly kind: 'never worked' }
+  | { readonly kind: 'unknown ID' }
+
+/** `yaml`: the cleanup's plan, with the steps that the run has really made. */
+type Search = Finding & { readonly yaml: string }
+
 /**
  * Returns a cleanup plan with what only the earlier run's result folders know added as `left_behind`: its mounts and hosts, and the names
  * of its files and folders. A plan that deletes a data set gets the hosts that have it, and other plans are returned as they are.
@@ -49,41 +62,75 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
   const out = flags.out ?? OUT_DEFAULT
   if (run === undefined) return await withHostsOfDataSets(plan, file, out)
 
-  const parent = path.join(path.dirname(file), '..')
-  refuseFolderName(run, [parent, out, '.'])
+  refuseFolderName(run, [aboveFolderOf(file), out, '.'])
+
+  const search = await orWarning(() => searchResults(run, plan, file, out))
+  const asItRan = { ...plan, yaml: search?.yaml ?? plan.yaml }
+
+  if (search?.kind === 'named by user') {
+    const facts = await orWarning(() => allFactsOf(search.earlier, flags))
+    if (facts !== null) return withFacts(asItRan, file, { ...facts, run })
+  }
 
   // The plan of an earlier cleanup has its facts already.
-  const hasFacts = /\bleft_behind:/.test(plan.yaml)
-  // These two keep what was found out before an error.
-  let { yaml } = plan
-  let facts: Facts = hasFacts ? {} : { lacksNames: true }
+  if (/\bleft_behind:/.test(plan.yaml)) return withFactsAndOldNotices(asItRan, file, { run })
+
+  const facts = search === null ? null : await orWarning(() => factsWithoutNames(search, plan, out, flags))
+  return withFactsAndOldNotices(asItRan, file, { lacksNames: true, ...facts, run })
+}
+
+/** Returns what `read` finds in result folders. If it fails, the cleanup goes on without that: this warns, and returns null. */
+async function orWarning<Found>(read: () => Found | Promise<Found>): Promise<Found | null> {
   try {
-    const isCopy = isInResults(file)
-    const runOfCopy = isCopy ? await runIn(path.dirname(file), run) : null
-    const attempts = runOfCopy === null ? await runsIn(out, run) : [runOfCopy]
-    await refuseRunning(attempts, plan, isCopy ? [out, parent] : [out])
-
-    const lastThatWorked = attempts.find((one) => hasWorked(one.plan, one.summary))
-    // Steps over the size have their sizes in the names of their folders, so the cleanup needs the steps that were run.
-    if (lastThatWorked !== undefined) yaml = await planAsItRan(yaml, lastThatWorked.summary)
-
-    if (runOfCopy !== null) {
-      // The user has named the run's own result folder, which knows all.
-      facts = { ...createdNamesOf(runOfCopy), lacksNames: false, ...hostFactsOf(runOfCopy, flags) }
-    } else if (!hasFacts && lastThatWorked !== undefined) {
-      // A folder in `out` knows the hosts, but its plan may differ from this one.
-      facts = { ...facts, ...hostFactsOf(lastThatWorked, flags), ...(await otherPlanOf(lastThatWorked, plan, out)) }
-    } else if (!hasFacts && attempts.length === 0) {
-      // No folder has this ID, so it may be mistyped.
-      facts = { ...facts, otherRuns: await runIdsIn(out) }
-    }
+    return await read()
   } catch (error) {
     if (describeFailure(error).code === 'STILL_RUNNING') throw error
 
     const what = "the mounts aren't compared, and data whose names only the result folder knows will stay"
     say(`warning: ${what}: ${describeFailure(error).message}`)
+    return null
   }
-  return withFacts({ ...plan, yaml }, file, { ...facts, run })
+}
+
+/** Looks for the result folder of `run`: first the one that holds `file`, then those in `out`. Throws STILL_RUNNING. */
+async function searchResults(run: string, plan: Plan, file: string, out: string): Promise<Search> {
+  // A copy may also be in the folder of another run, or in that of a cleanup.
+  const isCopy = isInResults(file)
+  const named = isCopy ? await runIn(path.dirname(file), run) : null
+  const attempts = named === null ? await runsIn(out, run) : [named]
+  await refuseRunning(attempts, plan, isCopy ? [out, aboveFolderOf(file)] : [out])
+
+  const lastThatWorked = attempts.find((one) => hasWorked(one.plan, one.summary))
+  // Steps over the size have their sizes in the names of their folders, so the cleanup needs the steps that were run.
+  const yaml = lastThatWorked === undefined ? plan.yaml : await planAsItRan(plan.yaml, lastThatWorked.summary)
+
+  if (named !== null) return { kind: 'named by user', earlier: named, yaml }
+  if (lastThatWorked !== undefined) return { kind: 'found in out', earlier: lastThatWorked, yaml }
+  return { kind: attempts.length > 0 ? 'never worked' : 'unknown ID', yaml }
+}
+
+/** For the copy of a plan in a result folder, this is where the other result folders are. */
+function aboveFolderOf(file: string): string {
+  return path.join(path.dirname(file), '..')
+}
+
+/** Returns the names and the hosts from the run's own folder. `lacksNames` replaces a `true` that the plan may have already. */
+function allFactsOf(earlier: EarlierRun, flags: CleanupFlags): Facts {
+  return { ...createdNamesOf(earlier), lacksNames: false, ...hostFactsOf(earlier, flags) }
+}
+
+/** Returns what the folders in `out` tell a cleanup that doesn't get the names. */
+async function factsWithoutNames(finding: Finding, plan: Plan, out: string, flags: CleanupFlags): Promise<Facts> {
+  switch (finding.kind) {
+    case 'found in out':
+      // That folder knows the hosts, but its plan may differ from this one.
+      return { ...hostFactsOf(finding.earlier, flags), ...(await otherPlanOf(finding.earlier, plan, out)) }
+    case 'unknown ID':
+      // It may be mistyped.
+      return { otherRuns: await runIdsIn(out) }
+    default:
+      return {}
+  }
 }
 
 /** Throws STILL_RUNNING if one of these `attempts` still writes its folder, or a run in `parents` with objects that `cleanup` would delete. */
@@ -110,7 +157,7 @@ export function isInResults(file: string): boolean {
 
 async function withHostsOfDataSets(plan: Plan, file: string, out: string): Promise<Plan> {
   const hostsWithData = plan.outline.removal === undefined ? [] : await hostsWithDataOf(plan, out)
-  return hostsWithData.length === 0 ? plan : withFacts(plan, file, { hostsWithData })
+  return hostsWithData.length === 0 ? plan : withFactsAndOldNotices(plan, file, { hostsWithData })
 }
 
 /** Returns the error STILL_RUNNING for the cleanup of a run. `sign`: what shows that it runs. `abort`: the command that stops it. */
@@ -178,9 +225,10 @@ function withFacts(plan: Plan, file: string, facts: Facts): Plan {
     say('warning: the run had too many mounts to compare, so the cleanup deletes on the volumes that are there now')
     yaml = withLeftBehind(plan.yaml, { ...facts, mounts: [] })
   }
+  return parsePlan(yaml, file)
+}
 
-  const known = parsePlan(yaml, file)
-  // If the plan is the user's own file, its first notices are kept, because they have that file's line numbers.
-  const isCopyInResults = facts.lacksNames === false
-  return isCopyInResults ? known : { ...known, notices: plan.notices }
+/** The same for a plan that may be the user's own file. Its first notices are kept, because they have that file's line numbers. */
+function withFactsAndOldNotices(plan: Plan, file: string, facts: Facts): Plan {
+  return { ...withFacts(plan, file, facts), notices: plan.notices }
 }

@@ -7,7 +7,6 @@ import { stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { isOfOneHost } from '../../../shared/file-systems.ts'
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
-import { sum } from '../../../shared/numbers.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
 import { parseUri } from '../../../shared/uri.ts'
 import { type Growth, removesAny, speedOf } from '../../../work/lanes/growth.ts'
@@ -34,6 +33,7 @@ import { mountOf } from '../../stores/mounts.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { usableCpus } from '../../system/cpu.ts'
 import { reclaimSpaceIn } from '../tasks/run-task.ts'
+import { addedByBacklog, addedInFlight, addedPerMs, addsAnything, leastAdded, mostAdded } from './growth-totals.ts'
 import { type Grant, SpaceBudget } from './space-budget.ts'
 
 /** The free space of a file system that takes longer to answer before the start counts as unknown, ms. */
@@ -63,6 +63,25 @@ interface Volume {
   /** Its last reading before the start. */
   room: Room
 }
+
+/** A volume whose free space is read again and again while the load runs. */
+interface Followed {
+  readonly volume: Volume
+  readonly budget: SpaceBudget
+  readonly launched: Launched
+  /** When the load ends by itself. Infinite without a duration. */
+  readonly endAt: number
+  readonly signal: AbortSignal
+}
+
+/** One reading of a volume during the load, and what its budget makes of it. */
+interface Reading {
+  /** Null if the file system has failed to answer. */
+  readonly room: Room | null
+  readonly grant: Grant
+}
+
+const UNLIMITED: Space = spaceOf(() => Number.POSITIVE_INFINITY)
 
 /**
  * Refuses writes of a known size that don't fit, and ends the others before they take the reserve. It reads the free space, so the deletes
@@ -113,7 +132,7 @@ export class SpaceWatch {
     this.#growths = (await this.#writes.exactly?.(signal)) ?? this.#growths
 
     for (const volume of this.#volumes) {
-      const needed = this.#total(volume, ({ least, others }) => [least, others === 'alike' ? this.#agentsOnHost : 1])
+      const needed = leastAdded(this.#growthsOn(volume), this.#agentsOnHost)
       if (fitsIn(needed, usableIn(volume.room))) continue
 
       // Other agents may still have been deleting at the first reading.
@@ -138,54 +157,43 @@ export class SpaceWatch {
     const endAt = startAt + warmupMs + (durationMs ?? Number.POSITIVE_INFINITY)
 
     for (const volume of this.#volumes) {
-      const most = this.#total(volume, (growth) => [growth.most, 1])
-      const noSpace = spaceOf(() => 0)
-      if (lackOf(most, noSpace) === undefined) continue
+      const growths = this.#growthsOn(volume)
+      if (!addsAnything(growths)) continue
 
-      const ofLanes = this.#total(volume, ({ perSecond }) => [perSecond, this.#agentsOnHost])
       const demand = {
-        atOnce: this.#total(volume, ({ atOnce }) => [atOnce, volume.sharers]),
-        perMs: spaceOf((resource) => Math.min(ofLanes[resource], this.#speedOfHost[resource]) / 1000),
+        atOnce: addedInFlight(growths, volume.sharers),
+        perMs: addedPerMs(growths, this.#agentsOnHost, this.#speedOfHost),
         fits: this.#fits(volume),
         mayShrink: isWorkload(work) && removesAny(work),
       }
       const budget = new SpaceBudget(demand, usableIn(volume.room), startAt, endAt)
       // The start doesn't wait for a new reading.
       this.#grant(budget, budget.take(usableIn(volume.room), startAt))
-      this.#followOne(volume, budget, launched, endAt, signal)
+      this.#followOne({ volume, budget, launched, endAt, signal })
         // Once the readings end, for whatever reason, this volume must not hold up the lanes.
         .catch(() => {})
         .finally(() => this.#grant(budget, { until: Number.POSITIVE_INFINITY, lookInMs: ANSWER_MS, lack: undefined }))
     }
   }
 
-  async #followOne(
-    volume: Volume,
-    budget: SpaceBudget,
-    launched: Launched,
-    endAt: number,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Renews one volume's grant with each reading, until the load is over or must be ended for the reserve. */
+  async #followOne(followed: Followed): Promise<void> {
+    const { volume, budget, launched, endAt, signal } = followed
     const { work } = launched.job
     const deletesLate = volume.freesAtSync && isWorkload(work) && removesAny(work)
-    let hasJustSynced = false
+
     while (!signal.aborted) {
-      const askedAt = now()
-      const room = await this.#read(volume).catch(() => null)
-      if (signal.aborted || askedAt >= endAt) return
-
-      // A server may fail to answer during a failover, and be back afterwards.
-      const usable = room === null ? spaceOf(() => Number.POSITIVE_INFINITY) : this.#usableIn(room, volume, launched)
-      const grant = budget.take(usable, askedAt, now())
-      if (grant.lack !== undefined && deletesLate && !hasJustSynced) {
-        // The load's own deletes may not count yet. The lanes wait meanwhile, which counts as a stall.
+      let reading = await this.#takeReading(followed)
+      if (deletesLate && reading?.grant.lack !== undefined) {
+        // The load's own deletes may not count yet, so it gets a sync and a second reading. The lanes wait meanwhile, which counts as a stall.
         await reclaimSpaceIn(volume.folder, signal)
-        hasJustSynced = true
-        continue
+        if (signal.aborted) return
+        reading = await this.#takeReading(followed)
       }
+      if (reading === null) return
 
-      hasJustSynced = false
-      if (grant.lack !== undefined && room !== null) {
+      const { room, grant } = reading
+      if (room !== null && grant.lack !== undefined) {
         this.#reachedReserve ??= { folder: volume.folder, kept: amountText(room.kept, grant.lack) }
         return launched.finish()
       }
@@ -194,16 +202,24 @@ export class SpaceWatch {
     }
   }
 
+  /** Reads the free space, and passes it to the budget. Null if the load is over. */
+  async #takeReading({ volume, budget, launched, endAt, signal }: Followed): Promise<Reading | null> {
+    const askedAt = now()
+    const room = await this.#read(volume).catch(() => null)
+    if (signal.aborted || askedAt >= endAt) return null
+
+    // A failed reading must not stop the load: a server may fail to answer during a failover, and be back afterwards.
+    const usable = room === null ? UNLIMITED : this.#usableIn(room, volume, launched)
+    return { room, grant: budget.take(usable, askedAt, now()) }
+  }
+
   /** What the load may still take. The budget knows the usual writes in flight, so only those of a backlog count here. */
   #usableIn(room: Room, volume: Volume, { boards }: Launched): Space {
     const usable = usableIn(room)
     if (this.#fits(volume)) return usable
 
     const busyShare = boards.filter(({ head }) => head[HEAD.BUSY_SINCE] !== 0).length / boards.length
-    const backlog = this.#total(volume, ({ atOnce, inBacklog = atOnce }) => [
-      spaceOf((resource) => Math.max(0, busyShare * inBacklog[resource] - atOnce[resource])),
-      volume.sharers,
-    ])
+    const backlog = addedByBacklog(this.#growthsOn(volume), volume.sharers, busyShare)
     return spaceOf((resource) => usable[resource] - backlog[resource])
   }
 
@@ -235,14 +251,11 @@ export class SpaceWatch {
 
   /** Whether all that the agents may write to a volume has room there. */
   #fits(volume: Volume): boolean {
-    const most = this.#total(volume, ({ most, others }) => [most, others === 'together' ? 1 : volume.sharers])
-    return fitsIn(most, usableIn(volume.room))
+    return fitsIn(mostAdded(this.#growthsOn(volume), volume.sharers), usableIn(volume.room))
   }
 
-  /** Adds up a volume's growths. `amountOf` picks the amount of each, and says how many agents write that much. */
-  #total({ positions }: Volume, amountOf: (growth: Growth) => readonly [amount: Space, agents: number]): Space {
-    const amounts = positions.flatMap((position) => this.#growths[position] ?? []).map(amountOf)
-    return spaceOf((resource) => sum(amounts, ([amount, agents]) => agents * amount[resource]))
+  #growthsOn({ positions }: Volume): Growth[] {
+    return positions.flatMap((position) => this.#growths[position] ?? [])
   }
 
   async #read({ folder, unit }: Volume): Promise<Room> {
@@ -263,15 +276,15 @@ async function volumesOf(
 
   const volumes: Volume[] = []
   const placed = growths.map(({ uri }, position) => ({ ...places.get(uri), position }))
-  for (const together of Map.groupBy(placed, ({ device }) => device).values()) {
-    const { folder = '/' } = together[0] ?? {}
+  for (const onDevice of Map.groupBy(placed, ({ device }) => device).values()) {
+    const { folder = '/' } = onDevice[0] ?? {}
     const counts = await statfs(folder).catch(() => null)
     if (counts === null || !hasSize(counts, folder)) continue
 
     const unit = unitOf(counts, folder)
     const isOfHost = isOfOneHost(mountOf(resolvePath(folder))?.fileSystem ?? '')
     const sharers = isOfHost ? (context.agentsOnHost ?? 1) : context.agents.length
-    const positions = together.map(({ position }) => position)
+    const positions = onDevice.map(({ position }) => position)
     volumes.push({
       folder,
       positions,

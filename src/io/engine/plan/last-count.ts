@@ -15,27 +15,27 @@ interface LastStage {
 }
 
 /**
- * Returns the result of the plan's last stage, with what a listing says about this agent's puts. `stages`: all of the plan. The pool must
- * have no job.
+ * Returns the result of the plan's last stage, with what a listing says about this agent's puts. Null if there is nothing to add.
+ * `stages`: all of the plan. The pool must have no job.
  */
 export async function withLastCount(
   { work, context, result }: LastStage,
   stages: readonly StageWork[],
   runtime: PlanRuntime,
   signal: AbortSignal,
-): Promise<StageResult> {
+): Promise<StageResult | null> {
   const checker = runtime.stateOf(PutChecker)
   // Its settings reach the puts.
   const lastWork = stages.filter(isLaneWork).findLast(isWorkload)
   const { cleans, loads } = runtime.effectsOf(work)
   const hasFault = (result.putCheck?.lost ?? result.putCheck?.damaged) !== undefined
   if (lastWork === undefined || lastWork.checksPuts === false || cleans !== undefined || hasFault || signal.aborted)
-    return result
+    return null
 
   const inventory = await runtime.inventory.before({ ...context, sequence: context.sequence + 1 })
   const entries = storedPutsIn(inventory)
   const scripts = checker.scripts(inventory)
-  if (entries.length + scripts.length === 0) return result
+  if (entries.length + scripts.length === 0) return null
 
   const doubting = (doubt: PutDoubt): StageResult => ({ ...result, putCheck: { ...result.putCheck, doubt } })
 
@@ -48,7 +48,7 @@ export async function withLastCount(
   const sure = scripts.filter(({ mayBeDeleted }) => !mayBeDeleted)
   const checking = { work: lastWork, containment: runtime.containment, signal }
   const counted = await checker.count(checker.acknowledged(inventory, context), makers, sure, checking)
-  if (signal.aborted) return result
+  if (signal.aborted) return null
 
   const lacksAgent = entries.some(({ agents }) => agents.some((agent) => context.gone?.includes(agent)))
   const known = lacksAgent ? doubting('agent') : sure.length < scripts.length ? doubting('unseen') : result

@@ -363,6 +363,11 @@ export class Locks {
     return this.#held.findUnheld()
   }
 
+  /** Looks at this plan's locks now, so that `wasExposed` is up to date. */
+  updateWasExposed(): Promise<unknown> {
+    return this.#held.findUnheld()
+  }
+
   /** Removes the plan's files, and returns those that stay. `isPatient`: nobody has stopped the plan, and its storage has worked so far. */
   async close(isPatient = false): Promise<LeftFiles[]> {
     if (this.#former !== undefined) await this.#noteFormer(this.#former.wanted, this.#former.context)

@@ -26,11 +26,11 @@ export const fio: Runner<FioWork> = {
   ahead: async (_, runtime) => runtime.stateOf(FioStages),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
-    const jobs = runtime.stateOf(FioStages)
-    for (const file of jobs.madeBy(context.agent)) runtime.harmless.add(file)
+    const { ownFiles } = runtime.stateOf(FioStages)
+    for (const file of ownFiles.madeBy(context.agent)) runtime.harmless.add(file)
     try {
       return lossesOfJob(placeJob(work, context, runtime.containment), runtime.harmless, (file, stats) =>
-        jobs.isRecorded(file, stats),
+        ownFiles.isRecorded(file, stats),
       )
     } catch (error) {
       // The check of jobs reports it, unless the stage is optional.
@@ -40,7 +40,7 @@ export const fio: Runner<FioWork> = {
   },
   check: (_, context, runtime) => runtime.stateOf(FioStages).tellFolder(context),
   targets(work, runtime, context) {
-    if (work.phase === 'run') return runtime.stateOf(FioStages).targets
+    if (work.phase === 'run') return runtime.stateOf(FioStages).targetUris
     // If the plan ends here, its results must already say which names are devices.
     const files = orElse(() => placeJob(work, context, runtime.containment).sections.flatMap((one) => one.files), [])
     return files.filter(namesDevice).map((file) => `file://${file}`)
@@ -48,14 +48,18 @@ export const fio: Runner<FioWork> = {
   async recall({ work, context, ownResult }, runtime, later) {
     if (work.phase !== 'layout') return
     const jobs = runtime.stateOf(FioStages)
+    const { ownFiles } = jobs
     const own = ownResult()
-    if (own === null || jobs.notes.hasGap(context)) jobs.noteUnreported(work, context)
+    if (own === null || ownFiles.notes.hasGap(context)) ownFiles.noteUnreported(work, context)
     if (own !== null)
-      orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
+      orElse(
+        () => ownFiles.adopt(placeJob(work, context, runtime.containment), own.objects.created, context),
+        undefined,
+      )
     // The former process had the consent for the files that the job writes. They are older than this one, but not foreign.
     const sections = own?.status === 'ok' ? orElse(() => placeJob(work, context, runtime.containment).sections, []) : []
     const written = new Set(sections.filter(writes).flatMap(({ files }) => files))
-    for (const file of written.difference(jobs.notes.overwritten())) runtime.harmless.add(file)
+    for (const file of written.difference(ownFiles.notes.overwritten())) runtime.harmless.add(file)
 
     // The fio that waited for the next stage has died with the former process.
     if (later.length > 1) return
@@ -63,7 +67,7 @@ export const fio: Runner<FioWork> = {
     await jobs.startAgain(work, context, runtime.closing)
   },
   noteInterrupted(work, context, runtime) {
-    if (work.phase === 'layout') runtime.stateOf(FioStages).noteUnreported(work, context)
+    if (work.phase === 'layout') runtime.stateOf(FioStages).ownFiles.noteUnreported(work, context)
   },
   takeUp: (work, lateByMs) => (work.phase === 'run' ? forTimeLeft(work, lateByMs) : null),
   timeLeft: (work, missedMs) =>
@@ -94,13 +98,13 @@ async function armJob(work: FioWork, context: StageContext, runtime: PlanRuntime
   if ((context.lateByMs ?? 0) > 0) await jobs.startAgain(work, context, runtime.closing)
   const lost = await jobs.holdOn(context)
 
-  const drop = (signal: AbortSignal): Promise<AgentCause | null> => dropCache(jobs.files, signal)
+  const drop = (signal: AbortSignal): Promise<AgentCause | null> => dropCache(jobs.filePaths, signal)
   const dropsCache = work.dropsCache === true
   const warning = dropsCache
     ? await whileWorking('Dropping cached files', jobs.watchOf(runtime.closing), () => 0, drop)
     : null
 
-  const devices = jobs.places === null ? null : devicesOf(jobs.places)
+  const devices = jobs.meteredPaths === null ? null : devicesOf(jobs.meteredPaths)
   const evidence = jobs.job && watchJob(jobs.job, dropsCache, runtime.mounts)
   const isDropped = dropsCache && warning?.code !== 'CACHE_NOT_DROPPED'
   const addTouches = jobs.job ? await watchSections(jobs.job, isDropped) : (result: StageResult) => result

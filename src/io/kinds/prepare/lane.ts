@@ -85,7 +85,7 @@ export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
     batch: TAKEN_AT_ONCE,
     shuffle: work.strategy === 'parallel' ? SHUFFLE_SEED : -1,
   } as const
-  return [newEntry({ name: 'put', op: PUT, step: 'put', parts, keeps: !work.forceOverwrite, ...order })]
+  return [newEntry({ name: 'put', op: PUT, step: 'put', parts, keepsExisting: !work.forceOverwrite, ...order })]
 }
 
 /** The lanes of a thread share these. */

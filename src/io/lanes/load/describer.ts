@@ -7,7 +7,6 @@
 
 import { sum } from '../../../shared/numbers.ts'
 import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
-import { leavesTrail } from '../../../work/inventory/blocks/trails.ts'
 import type { Expected, ListedPart, PreparedPart, Source } from '../../../work/inventory/sources.ts'
 import { hasBlocksAsItems, hasStretches, isOwnOp, needsRequests } from '../../../work/lanes/lane-plan.ts'
 import { withJobsOfEntry } from '../../../work/lanes/neighbour.ts'
@@ -17,22 +16,23 @@ import { pathsOf, patternsOf } from '../../../work/objects/glob.ts'
 import { allBelow, numberAt, type Selection } from '../../../work/objects/selection.ts'
 import {
   partitionOf,
+  stretchOf as pieceOf,
   type Rank,
   rankAmong,
   type Share,
   shareOf,
-  stretchOf,
   weightedShare,
 } from '../../../work/objects/shares.ts'
 import { type SkewSpec, skewOf } from '../../../work/objects/skew.ts'
 import { OPERATIONS, transferOf } from '../../../work/operations.ts'
 import { hashNumbers } from '../../../work/random.ts'
-import { isFixedRate } from '../../../work/rates.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../../work/types.ts'
 import type { Job } from '../jobs.ts'
-import { sharedFiles, wholeFiles } from './job-shares.ts'
+import { sharedFiles } from './job-shares.ts'
 import { itemsOf, type LoadEntry, type LoadPart, type Naming, newPart, regionOf } from './load.ts'
+import { divideIntoStretches } from './stretches.ts'
 
+/** The rank of an agent that shares some objects with no other. */
 const ALONE: Rank = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
 
@@ -51,7 +51,13 @@ interface Group extends Expected {
   readonly numbers: Selection | null
 }
 
+/** Tells whether lanes that use each name once spread over the group's folders, as after puts with `folder: per_lane`. */
 const isSpread = ({ naming }: Group): boolean => naming.kind === 'listed' && naming.listing.isSpread === true
+
+/** Returns this agent's rank among those that have the same parts, and still have to divide their items. Dealt files are its alone. */
+function rankInParts(groups: readonly Group[], areFilesDealt: boolean): Rank {
+  return areFilesDealt ? ALONE : (groups[0]?.rank ?? ALONE)
+}
 
 export type Choice = Pick<LoadEntry, 'order' | 'parts'> & Partial<LoadEntry>
 
@@ -73,7 +79,21 @@ export class Describer {
     this.#seed = hashNumbers(job.context.seed, job.context.sequence)
   }
 
-  /** Returns the op's order and parts. The first rule that applies decides. */
+  /**
+   * Returns the op's order and parts. The first rule that applies decides, and each has a row below. An epoch is a stage that uses each item once.
+   *
+   * | example                                                                | order     | a lane takes                          |
+   * | ---------------------------------------------------------------------- | --------- | ------------------------------------- |
+   * | `list`                                                                 | `fresh`   | the op's folders in turn              |
+   * | `put` of new objects, `mkdir`                                          | `fresh`   | a new name                            |
+   * | `get` or `read` with a skew                                            | `skewed`  | any item, and the hot ones more often |
+   * | `delete`, `rmdir`                                                      | `once`    | the next object that is left          |
+   * | `rename` in an epoch, of files in the lanes' own folders               | `once`    | the next name of its pile             |
+   * | other renames; `read` or `write` that is sequential, or is in an epoch | `stretch` | the next item of its stretch          |
+   * | random `read` or `write` with `jobs`                                   | `drawn`   | any file of its job, then a block     |
+   * | `get` in an epoch                                                      | `once`    | the next of the agent's objects       |
+   * | the rest, such as a timed `get`, or a random `read` without `jobs`     | `random`  | any object                            |
+   */
   describe(source: Source): Choice {
     const { op, skew } = this.#spec
     if (source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
@@ -90,14 +110,16 @@ export class Describer {
     if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
     if (this.#work.jobs !== undefined) return this.#drawn(groups)
     if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
-    const grows = this.#work.dynamicPutPool === true && transferOf(op) !== 'put'
-    const parts = groups.map((group) => this.#randomPart(group)).filter(({ items }) => items > 0)
-    return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
+    return this.#random(groups)
   }
 
+  /** Returns how many of the op's files are this agent's when the agents divide them. */
   countOwnFiles(source: Objects): number {
-    const { parts, rank } = this.#toDivide(this.#groupsOf(source), (_, part) => [part])
-    return stretchOf(allBelow(sum(parts, ({ count }) => count)), rank.agentIndex, rank.agents, false).count
+    const groups = this.#groupsOf(source)
+    const areFilesDealt = this.#areFilesDealt(groups)
+    const files = sum(groups, (group) => this.#filesOf(group, areFilesDealt).count)
+    const { agentIndex, agents } = rankInParts(groups, areFilesDealt)
+    return pieceOf(allBelow(files), agentIndex, agents, false).count
   }
 
   /** Prepared objects come first: the inventory counts on a delete taking them before listed ones. */
@@ -182,6 +204,12 @@ export class Describer {
     return group.written?.map((written) => ({ ...this.#wholePart(group), written, items: written.share.count }))
   }
 
+  #random(groups: readonly Group[]): Choice {
+    const usesNewPuts = this.#work.dynamicPutPool === true && transferOf(this.#spec.op) !== 'put'
+    const parts = groups.map((group) => this.#randomPart(group)).filter(({ items }) => items > 0)
+    return { order: 'random', parts, makers: usesNewPuts ? this.#makers('put') : [] }
+  }
+
   #randomPart(group: Group): LoadPart {
     const { pathSelection, partitionOverlap = DEFAULT_OVERLAP, shift } = this.#work
     const shifted = shift === undefined ? null : this.#sharePart(group)
@@ -221,8 +249,8 @@ export class Describer {
     const { op } = this.#spec
     // They are dealt out among the agents already.
     const parts = groups.map((group) => ({ ...this.#wholePart(group), hasPiles: isSpread(group) }))
-    const own = isEpoch ? [] : this.#makers(OPERATIONS[op].maker ?? 'put')
-    return { order: 'once', parts, own }
+    const makers = isEpoch ? [] : this.#makers(OPERATIONS[op].maker ?? 'put')
+    return { order: 'once', parts, makers }
   }
 
   /** The entries of this kind whose new objects match the op's pattern. */
@@ -238,78 +266,43 @@ export class Describer {
   }
 
   /**
-   * Returns the parts, and this agent's rank among those that still have to divide their items: ALONE if the parts hold only its share.
-   * `itemsIn` gets a part whose items are files, and may turn them into blocks.
+   * Tells how the agents divide the op's files in the orders `drawn` and `stretch`. True: the files are dealt out like cards, and an agent's
+   * parts hold only its own. False: the parts of every agent hold all files, and each agent takes a piece of their items.
    */
-  #toDivide(
-    groups: readonly Group[],
-    itemsIn: (group: Group, files: LoadPart) => LoadPart[],
-  ): { parts: LoadPart[]; rank: Rank } {
+  #areFilesDealt(groups: readonly Group[]): boolean {
     const { order, blocks } = this.#spec
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
     const isEven = order !== 'interleaved' && groups.every(({ count, rank }) => count % rank.agents === 0)
     // One stretch can't go through files that different agents share.
-    const isDealt = isEven || blocks === 'written' || groups.some(({ rank }) => rank.agents !== groups[0]?.rank.agents)
+    const haveDifferentSharers = groups.some(({ rank }) => rank.agents !== groups[0]?.rank.agents)
+    return isEven || blocks === 'written' || haveDifferentSharers
+  }
 
-    return {
-      parts: groups.flatMap((group) => itemsIn(group, isDealt ? this.#sharePart(group) : this.#wholePart(group))),
-      rank: isDealt ? ALONE : (groups[0]?.rank ?? ALONE),
-    }
+  #filesOf(group: Group, areFilesDealt: boolean): LoadPart {
+    return areFilesDealt ? this.#sharePart(group) : this.#wholePart(group)
   }
 
   /** A timed random job chooses one of its files, and then a block. So it needs no sizes ahead. */
   #drawn(groups: readonly Group[]): Choice {
-    const { parts, rank } = this.#toDivide(groups, (group, files) => [files.count > 0 ? files : this.#wholePart(group)])
-    return { order: 'drawn', parts, stretchOf: sharedFiles(parts, rank, this.#work) }
+    const areFilesDealt = this.#areFilesDealt(groups)
+    const parts = groups.map((group) => {
+      const files = this.#filesOf(group, areFilesDealt)
+      // An agent that is dealt none of a group's files uses all of them.
+      return files.count > 0 ? files : this.#wholePart(group)
+    })
+    return { order: 'drawn', parts, stretchOf: sharedFiles(parts, rankInParts(groups, areFilesDealt), this.#work) }
   }
 
-  /** Agents divide the items first, then each divides its own among its jobs or lanes: so shares don't depend on the number of lanes. */
+  /** Each job or lane goes through its own items: blocks, or for a rename files. */
   #stretches(groups: readonly Group[]): Choice {
-    const { order = 'random', op, blocks } = this.#spec
-    const { isEpoch = false, sharesAsJobs = false } = this.#work
-    const hasJobs = this.#work.jobs !== undefined
-    const isInterleaved = order === 'interleaved'
-    const { parts, rank } = this.#toDivide(
-      groups,
-      (group, files) => this.#writtenParts(group) ?? [this.#inBlocks(files)],
+    const { order = 'random', op } = this.#spec
+    const areFilesDealt = this.#areFilesDealt(groups)
+    const parts = groups.flatMap(
+      (group) => this.#writtenParts(group) ?? this.#inBlocks(this.#filesOf(group, areFilesDealt)),
     )
-
-    const all = { first: 0, step: 1, count: itemsOf({ parts }) }
-    const wantsWholeFiles = (hasJobs || sharesAsJobs) && !isInterleaved && blocks !== 'written'
-    const filesOfJob = wantsWholeFiles ? wholeFiles(parts, rank, this.#work) : null
-    const own = filesOfJob?.(0, 1) ?? stretchOf(all, rank.agentIndex, rank.agents, isInterleaved)
-
-    const sharesStretch = this.#sharesStretch()
-    return {
-      order: 'stretch',
-      sharesStretch,
-      parts,
-      shuffle: order === 'random' && op !== 'rename' ? this.#seed : -1,
-      stretchOf(job, jobs) {
-        if (sharesStretch) return own
-        if (hasJobs && filesOfJob !== null) return filesOfJob(job, jobs)
-
-        const stretch = stretchOf(own, job, jobs, isInterleaved)
-        if (stretch.count > 0 || isEpoch || op === 'rename') return stretch
-
-        // With more lanes than blocks, they share some.
-        return own.count > 0 ? own : all
-      },
-    }
-  }
-
-  /**
-   * Tells whether all lanes go through one stretch together. They do in an epoch at a fixed rate, where the last blocks of a slow lane
-   * would otherwise wait for it while the others have ended.
-   */
-  #sharesStretch(): boolean {
-    const { isEpoch, jobs, rate, durationMs } = this.#work
-    const isPaced = isFixedRate(this.#spec.rate ?? rate)
-    // If writes may end early, only the stretches of the lanes tell which blocks they have reached.
-    const needsTrail = durationMs !== null && leavesTrail(this.#spec, this.#work)
-    // A lane's open file reads ahead, and a lane takes back its own renames.
-    const staysWithLane = this.#spec.order === 'sequential' || this.#spec.op === 'rename'
-    return isEpoch === true && isPaced && jobs === undefined && !needsTrail && !staysWithLane
+    const shuffle = order === 'random' && op !== 'rename' ? this.#seed : -1
+    const stretches = divideIntoStretches(parts, rankInParts(groups, areFilesDealt), this.#spec, this.#work)
+    return { order: 'stretch', parts, shuffle, ...stretches }
   }
 
   /** Makes the items blocks, if the op needs that. Files have whole blocks only, but one that is smaller than a block has a short one. */

@@ -168,15 +168,16 @@ export class LoadMemory {
   }
 
   #entry(entry: LoadEntry): Values<'Entry'> {
-    const { spec, parts, own, step, block, batch, shuffle, limit, op } = entry
+    const { spec, parts, makers, step, block, batch, shuffle, limit, op } = entry
     const callBytes = spec?.callBytes ?? 0
+    const options = { verifies: entry.verifies, keeps: entry.keepsExisting, syncs: spec?.syncs ?? false, callBytes }
     if (parts.some(({ hasPiles }) => hasPiles)) {
       this.#pileCountsAt.set(entry, this.#writer.table(new Int32Array(this.#job.lanes)))
     }
 
     return {
       kind: kindOf(step, block),
-      flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false, callBytes }) | this.#adviceFor(entry),
+      flags: flagsOf(options) | this.#adviceFor(entry),
       call_bytes: callBytes,
       order: ORDERS.indexOf(entry.order),
       skew: entry.skew === null ? 0 : this.#skew(entry.skew),
@@ -186,8 +187,8 @@ export class LoadMemory {
       part_count: parts.length,
       items: itemsOf(entry),
       ...{ op: spec === null ? -1 : op, batch, shuffle, limit, block },
-      own: this.#writer.integers(own),
-      own_count: own.length,
+      own: this.#writer.integers(makers),
+      own_count: makers.length,
       ...this.#putSizes(spec?.size ?? null),
       tag: this.#text(renameTag(this.#job.context)),
     }

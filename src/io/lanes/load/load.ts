@@ -36,14 +36,25 @@ export type Naming =
   /** The folders themselves, in turn. */
   | { readonly kind: 'folders'; readonly places: readonly Pattern[] }
 
-/** In a random order, the partition chooses positions. In the others, its share (`first`, `step`, `count`) lists them. */
+/**
+ * One set of objects. In the order `random`, its `Partition` chooses positions. In the others, its share (`first`, `step`, `count`) lists them.
+ *
+ * The fields `blocks`, `starts` and `written` say what an item is. They follow C's flat `Part`, so at most one of them is set:
+ *
+ * | an item is                            | the field that is set | example                                                  |
+ * | ------------------------------------- | --------------------- | -------------------------------------------------------- |
+ * | a whole object                        | none                  | item 5 is the share's object 5                           |
+ * | a block, and all files have as many   | `blocks` is above 0   | with 4, item 5 is block 1 of file 1                      |
+ * | a block, and the files differ in size | `starts` isn't null   | with [0, 2, 3], item 5 is block 2 of file 2              |
+ * | one of the blocks that were written   | `written` is there    | `blockAt(written, 5)` gives the file and block of item 5 |
+ */
 export interface LoadPart extends Partition {
   readonly naming: Naming
   /** The contents that the objects may have. Writes use the first. */
   readonly forms: readonly DataSpec[]
   /** The variant that reads must find. */
   readonly variant: number
-  /** See `Expected`. */
+  /** For objects whose exact size is unknown: reads must find a size within one of these. Default: any. */
   readonly possibleSizes?: readonly SizeSpec[] | undefined
   /** Puts give the files their size without writing them. */
   readonly isSparse: boolean
@@ -51,13 +62,13 @@ export interface LoadPart extends Partition {
   /** Positions are shuffled among `all` with this seed; -1: they aren't. */
   readonly shuffle: number
   readonly all: number
-  /** In the order `once`: see piles.ts. */
+  /** In the order `once`: the names are cut into one pile for each lane, so that lanes work in different folders (piles.ts). */
   readonly hasPiles: boolean
-  /** If items are blocks, and all files have equally many: that number. Otherwise 0. */
+  /** The number of blocks in each file, or 0. */
   readonly blocks: number
-  /** If items are blocks, and files differ in size: the first item of each file. Otherwise null. */
+  /** The first item of each file, or null. */
   readonly starts: Float64Array | null
-  /** In place of `blocks` and `starts`, if only some blocks are items. */
+  /** The only blocks that are items, with `blocks: written` in the plan. */
   readonly written?: WrittenBlocks
   /** The number at each position. Null: they are the same. */
   readonly numbers: Selection | null
@@ -90,11 +101,11 @@ export interface LoadEntry extends Purpose {
   readonly limit: number
   /** Bytes of a block or range; 0: whole objects. */
   readonly block: number
-  /** Entries whose new objects it uses too, if the same lane has created them. */
-  readonly own: readonly number[]
+  /** The positions of the entries whose new objects it uses too, if the same lane has created them. C calls them `own`. */
+  readonly makers: readonly number[]
   readonly verifies: boolean
-  /** Puts leave objects that have the right size. */
-  readonly keeps: boolean
+  /** A put writes nothing if its object exists, and has the right size. */
+  readonly keepsExisting: boolean
   /** All lanes have the same stretch, and go through it once with one cursor. */
   readonly sharesStretch: boolean
   /** The items of one of the jobs that perform it. In a stage without jobs, each lane counts as one. */
@@ -111,22 +122,18 @@ export function newPart(
   more: Partial<LoadPart> = {},
 ): LoadPart {
   const { first, step, count } = share
-  const plain = { isSparse: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null }
-  const end = first + count * step
+  // A random choice stays in the share: its range is from 0 to the share's end, its units are single objects, and no choice is foreign.
+  const partition: Partition = { first, step, count, low: 0, end: first + count * step, run: 1, foreign: 0 }
+  const wholeObjects = { items: count, blocks: 0, starts: null }
+  const inOrder = { shuffle: -1, all: 0, numbers: null, hasPiles: false }
   return {
     naming,
     forms,
     variant: UNKNOWN_VARIANT,
-    items: count,
-    first,
-    step,
-    count,
-    low: 0,
-    end,
-    run: 1,
-    foreign: 0,
-    hasPiles: false,
-    ...plain,
+    isSparse: false,
+    ...partition,
+    ...wholeObjects,
+    ...inOrder,
     ...more,
   }
 }
@@ -136,7 +143,9 @@ export function newEntry(
   given: Pick<LoadEntry, 'name' | 'op' | 'step' | 'order' | 'parts'> & Partial<LoadEntry>,
 ): LoadEntry {
   return {
+    // The results begin with one row for each operation, in the order of OPS. Only an entry with a row of its own needs another number.
     row: given.op,
+    // No other lane needs to be told when one of its operations has ended.
     gate: null,
     spec: null,
     skew: null,
@@ -145,9 +154,9 @@ export function newEntry(
     shuffle: -1,
     limit: 0,
     block: 0,
-    own: [],
+    makers: [],
     verifies: false,
-    keeps: false,
+    keepsExisting: false,
     sharesStretch: false,
     stretchOf: () => NO_SHARE,
     ...given,

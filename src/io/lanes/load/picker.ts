@@ -127,7 +127,7 @@ export class Picker {
 
   /** Whether this lane creates more objects for the entry. */
   refills(position: number): boolean {
-    return this.#progressOf(position).entry.own.some((maker) => this.#lane.assignment.ops.includes(maker))
+    return this.#progressOf(position).entry.makers.some((maker) => this.#lane.assignment.ops.includes(maker))
   }
 
   /** Points `ref` to the next object of an entry and returns its store, or null if none is left. */
@@ -155,11 +155,11 @@ export class Picker {
   #nextAny({ entry, items }: Progress, ref: ObjectRef): Store | null {
     const { random } = this.#lane
     let all = items
-    for (const maker of entry.own) all += unremoved(this.#progressOf(maker))
+    for (const maker of entry.makers) all += unremoved(this.#progressOf(maker))
     // This draw only chooses a part or a new object. The part's partition then draws the position.
     const hasOneSource = entry.parts.length === 1 && all === items
     let item = hasOneSource ? 0 : random.below(all)
-    for (const maker of entry.own) {
+    for (const maker of entry.makers) {
       const made = this.#progressOf(maker)
       if (item < unremoved(made)) return this.#pointToNew(made, made.removed + item, ref)
       item -= unremoved(made)
@@ -180,7 +180,7 @@ export class Picker {
       const item = Atomics.add(cursors, position, 1)
       if (item < items) return this.#pointToItem(entry, exchangeItem(entry, piles, order?.at(item) ?? item), ref)
     }
-    const made = entry.own.map((maker) => this.#progressOf(maker)).find((maker) => unremoved(maker) > 0)
+    const made = entry.makers.map((maker) => this.#progressOf(maker)).find((maker) => unremoved(maker) > 0)
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
   }
 
@@ -320,7 +320,7 @@ export class Picker {
       this.#expectSize(op.ref)
     op.data = op.forms[0] ?? null
     op.variant = entry.verifies ? (this.#part?.variant ?? UNKNOWN_VARIANT) : variantAt(own.rewrites, own.written++)
-    op.keeps = entry.keeps
+    op.keeps = entry.keepsExisting
     op.sparseBytes = this.#part?.isSparse === true ? op.size : -1
     op.syncs = spec?.syncs ?? false
     op.callBytes = spec?.callBytes ?? 0

@@ -30,8 +30,8 @@ export function rewritesOf(
   { context, work, variant }: Job,
   { peers, inJob }: LaneAssignment,
 ): Rewrites {
-  const { step, order, parts, keeps, spec } = entry
-  const replaces = step === 'put' && !keeps && (order !== 'fresh' || spec?.versions !== undefined)
+  const { step, order, parts, keepsExisting, spec } = entry
+  const replaces = step === 'put' && !keepsExisting && (order !== 'fresh' || spec?.versions !== undefined)
   if (step !== 'write' && !replaces) return { seed: 0, period: 0 }
   if (variant !== undefined) return { seed: variant, period: 0 }
   const hasCopies = parts.some(({ forms }) => forms.some((form) => formOf(form).copies > 1))
