@@ -218,7 +218,9 @@ it('a later agent keeps the lock alive if the first two are lost', async () => {
     do await yieldToEventLoop()
     while (process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq)/.test(kind)))
   }
-  expect(readFileSync(mark(), 'utf8')).not.toContain(endedHolder('spread'))
+  // The last round's `writeFile` isn't among the active resources. No further round begins meanwhile.
+  vi.useRealTimers()
+  await vi.waitFor(() => expect(readFileSync(mark(), 'utf8')).not.toContain(endedHolder('spread')), 10_000)
 })
 
 it('the next agent takes over the files of a lost one, and leaves none', async () => {
