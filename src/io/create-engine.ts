@@ -1,14 +1,14 @@
 /**
  * The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage.
  *
- * This file orders the calls of the agent. Read on in perform-stage.ts, which has the whole life of one stage, and then in arm-stage.ts.
+ * This file orders the calls of the agent. Read on in perform-stage.ts, which has the whole life of one stage, and then in hold-kind.ts.
  *
  * To arm a stage is to start an async function, and to hold it at a gate until the start (`hold` in gate.ts). Two are held, one in the other:
  *
  * - The whole stage is `performStage`. The agent's call of `arm` holds it once, and the agent opens its gate with `run`.
- * - The kind's work, such as a workload with its lanes, is held by `armStage`. Only `performStage` opens this inner gate.
+ * - The kind's work, such as a workload with its lanes, is held by `holdKind`. Only `performStage` opens this inner gate.
  *
- * `performStage` asks for the kind's work through `stage.arm`, which queues `#armKind`. It asks again if the reports of the other agents
+ * `performStage` asks for the kind's work through `stage.armKind`. It asks again if the reports of the other agents
  * outdate that arming. Each time, the kind's work that was armed before is dropped.
  */
 
@@ -28,13 +28,13 @@ import type {
   StageResult,
   StageWork,
 } from '../work/types.ts'
-import { type Arming, armStage } from './arm-stage.ts'
 import { NOT_BEGUN } from './engine/commands/during.ts'
 import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
 import { withLastCount } from './engine/plan/last-count.ts'
 import { type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
 import { beforeLoad, withEditions } from './engine/running/editor.ts'
 import { type HeldStage, hold } from './engine/running/gate.ts'
+import { type Arming, holdKind } from './hold-kind.ts'
 import { runnerOf } from './kinds/table.ts'
 import { PastStages } from './past-stages.ts'
 import { type EngineStage, hasFaultyPuts, performStage } from './perform-stage.ts'
@@ -69,10 +69,9 @@ class PlanEngine implements Engine {
     this.#runtime = runtime
     this.#past = new PastStages(runtime)
 
-    const interrupted = options.interruptions.flatMap(({ begun, next }) => begun.concat(next ?? []))
-    for (const { work, context } of interrupted) runnerOf(work).noteInterrupted?.(work, context, runtime)
-    // If a preparation fails, the stage that needs it reports that.
-    this.#queue = Promise.allSettled(options.works.map((work) => runnerOf(work).ahead?.(work, runtime)))
+    noteInterruptedStages(runtime)
+    // Kinds get ready for their stages, as by starting a thread. If that fails, the stage that needs it reports the error.
+    this.#queue = Promise.allSettled(options.works.map((work) => runnerOf(work).prepareAhead?.(work, runtime)))
   }
 
   async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
@@ -81,7 +80,7 @@ class PlanEngine implements Engine {
       work,
       context,
       runtime,
-      arm: (currentContext) => this.#enqueue(() => this.#armKind(work, currentContext)),
+      armKind: (currentContext) => this.#enqueue(() => this.#armKind(work, currentContext)),
       recall: (past) => this.recall([past]),
     }
     const wholeStage = await hold((gate) => performStage(stage, gate))
@@ -97,9 +96,7 @@ class PlanEngine implements Engine {
   /** Opens the gate of a whole stage, and notes how the stage has ended. */
   async #runHeld(wholeStage: HeldStage, options: RunOptions): Promise<StageResult> {
     this.#hasEndedWell = false
-    this.#runtime.locks.onWait = (folder) => options.onProgress?.({ ...NOT_BEGUN, lockedFolder: folder ?? undefined })
-    // Until the kind's work begins, the editions say that nothing has been done. By default they would say that the figures are unknown.
-    options.draft?.show(beforeLoad)
+    reportUntilLoad(this.#runtime, options)
 
     const result = await wholeStage.run(options)
     this.#hasEndedWell = result.status === 'ok' && !options.signal.aborted
@@ -111,7 +108,7 @@ class PlanEngine implements Engine {
     try {
       await this.#armedKind?.drop()
       await this.#allowed
-      const armed = await armStage(work, context, this.#runtime, this.#past)
+      const armed = await holdKind(work, context, this.#runtime, this.#past)
       if (armed.state !== 'ready') return armed
 
       this.#armedKind = armed.kind
@@ -183,4 +180,19 @@ class PlanEngine implements Engine {
     const logFault = (await opLog?.close()) ?? null
     if (logFault !== null) throw new IoError('FAILED', describeAgentCause(logFault))
   }
+}
+
+/** In a resumed plan, tells the kinds which stages an earlier attempt has begun, or may have begun. Those may have left something behind. */
+function noteInterruptedStages(runtime: PlanRuntime): void {
+  for (const { begun, next } of runtime.options.interruptions) {
+    for (const { work, context } of begun.concat(next ?? [])) runnerOf(work).noteInterrupted?.(work, context, runtime)
+  }
+}
+
+/** Sets what a stage reports until the kind's work begins, and reports for itself. */
+function reportUntilLoad({ locks }: PlanRuntime, { onProgress, draft }: RunOptions): void {
+  // While another run has the lock of a folder, the progress names that folder.
+  locks.onWait = (folder) => onProgress?.({ ...NOT_BEGUN, lockedFolder: folder ?? undefined })
+  // The editions say that nothing has been done. By default they would say that the figures are unknown.
+  draft?.show(beforeLoad)
 }

@@ -3,13 +3,13 @@
 import { unlessAborted } from '../shared/system/at-most.ts'
 import { causeOf, withCauses } from '../work/results/causes.ts'
 import type { Failure, PastStage, Run, RunOptions, StageContext, StageResult, StageWork } from '../work/types.ts'
-import type { Arming, Mounts, ReadyStage } from './arm-stage.ts'
 import type { PlanRuntime } from './engine/plan/runtime.ts'
 import { withAmendedEditions, withoutFigures } from './engine/running/editor.ts'
 import { type Gate, hold } from './engine/running/gate.ts'
 import { onStageClock } from './engine/running/late-start.ts'
 import { withLease } from './engine/running/leased-stage.ts'
 import { withProofs } from './engine/same-storage/stage-proofs.ts'
+import type { Arming, Mounts, ReadyStage } from './hold-kind.ts'
 import { runnerOf } from './kinds/table.ts'
 import { untilAnswering } from './system/answering.ts'
 import { failedNow, idle, runStage } from './system/begin.ts'
@@ -25,7 +25,7 @@ export interface EngineStage {
   readonly context: StageContext
   readonly runtime: PlanRuntime
   /** Arms the work in place of the stage that was armed before. */
-  arm(context: StageContext): Promise<Arming>
+  armKind(context: StageContext): Promise<Arming>
   /** See `Engine.recall`. */
   recall(past: PastStage): void
 }
@@ -33,12 +33,12 @@ export interface EngineStage {
 /** Arms a stage, waits at its gate, and runs it. `Arming` describes the four states in which the arming can end. */
 export async function performStage(stage: EngineStage, gate: Gate): Promise<StageResult> {
   const { context, runtime } = stage
-  let armed = await stage.arm(context)
+  let armed = await stage.armKind(context)
 
   const release = await gate.released()
   // Arming may wait for a mount, but a cancelled stage must end at once.
   if (!release.signal.aborted && isOutdated(armed, stage))
-    armed = await unlessAborted(release.signal, stage.arm(context))
+    armed = await unlessAborted(release.signal, stage.armKind(context))
   if (release.onLocked !== undefined) runtime.locks.onWait = release.onLocked
 
   if (armed.state === 'refused')

@@ -19,12 +19,12 @@ import type {
   StageContext,
   StageResult,
 } from '../work/types.ts'
-import { lock } from './arm-stage.ts'
 import { LaneStage } from './engine/arming/lane-stage.ts'
 import { checkNeeded, checkServers } from './engine/arming/needed-objects.ts'
 import type { PlanRuntime } from './engine/plan/runtime.ts'
 import { hold } from './engine/running/gate.ts'
 import { compute, inThread } from './engine/tasks/run-task.ts'
+import { lock } from './hold-kind.ts'
 import { setUpLanes } from './kinds/cleanup/runner.ts'
 import { surveyMemory } from './kinds/prepare/survey.ts'
 import type { PastStages } from './past-stages.ts'

@@ -26,6 +26,8 @@ import { native } from './system/native.ts'
 const BEAT_MS = 200
 /** How often a thread that waits for its start lets its timers run, ms. */
 const TIMERS_MS = 200
+/** So close to its start, a thread takes no further sleep, which might end late. */
+const NEAR_START_MS = 3 * TIMERS_MS
 
 /** What the lanes of one kind of stage do. The rest of each kind is in src/io/kinds. */
 interface LaneKind<Work extends LaneWork = LaneWork> {
@@ -58,56 +60,59 @@ export function stopJob(id: number): void {
 
 /** Runs this thread's lanes of a job. Returns what only this thread knows about them, and why they have failed if they have. */
 export async function runJob(job: Job, engine: EngineLine): Promise<ThreadFacts> {
-  const shared = new JobOnThread(job, engine)
+  const thread = new JobOnThread(job, engine)
   try {
-    await runLanes(shared, engine)
+    await runLanes(thread, engine)
   } catch (error) {
     const code = codeOf(error)
-    shared.fail(isIoErrorCode(code) ? code : 'FAILED', messageOf(error))
-    shared.stopAllLanes()
+    thread.fail(isIoErrorCode(code) ? code : 'FAILED', messageOf(error))
+    thread.stopAllLanes()
   }
-  shared.rows?.flush()
-  return shared.facts({ isDone: true })
+  thread.rows?.flush()
+  return thread.facts({ isDone: true })
 }
 
-async function runLanes(shared: JobOnThread, engine: EngineLine): Promise<void> {
-  const { job, control, timing } = shared
+async function runLanes(thread: JobOnThread, engine: EngineLine): Promise<void> {
+  const { job, control, timing } = thread
   const { id, work } = job
   const kind: LaneKind = KINDS[work.type]
 
-  const remote = await shared.openRemote()
-  using stores = shared.openStores(remote)
+  // The client for object storage, or null if the job uses none.
+  const remote = await thread.openRemote()
+  using stores = thread.openStores(remote)
   using held = new DisposableStack()
   storesOfJob.set(id, stores)
   held.defer(() => storesOfJob.delete(id))
-  held.use(shared.walks)
+  held.use(thread.walks)
   // The C module may have a load even if its lanes can't be started.
   held.defer(() => native()?.close())
   // Lanes on files block the thread, and beat by themselves.
-  using _beats = setInterval(() => beat(shared), BEAT_MS)
+  using _beats = setInterval(() => beat(thread), BEAT_MS)
 
   const entries = kind.describe(job, work)
-  const lanes = shared.newLanes(entries, stores).map((lane) => ({ lane, script: kind.script(lane, work) }))
-  using news = new NewsClock(timing, () => engine.tell('onNews', id, shared.facts({ isDone: false })))
+  const lanes = thread.newLanes(entries, stores).map((lane) => ({ lane, script: kind.script(lane, work) }))
+  using news = new NewsClock(timing, () => engine.tell('onNews', id, thread.facts({ isDone: false })))
+  // Lanes on files block this thread in the C module. If the job also uses object storage, or only that, they run on its event loop.
   const isAllOnFiles = job.usesQueues && remote === null
-  const run = isAllOnFiles ? driveFileLanes(shared, lanes, news, held) : await driveRequestLanes(shared, lanes, held)
+  const run = isAllOnFiles ? driveFileLanes(thread, lanes, news, held) : await driveRequestLanes(thread, lanes, held)
   if (remote !== null) await connect(remote, job)
 
   engine.tell('onReady', id)
-  if (remote !== null) await renewUntilStart(shared, remote)
-  Atomics.wait(control, CONTROL.GO, GO.WAIT)
+  if (remote !== null) await renewUntilStart(thread, remote)
   const [first] = lanes
-  if (Atomics.load(control, CONTROL.GO) !== GO.START || first === undefined) return
+  if (waitForStart(thread) === 'dropped' || first === undefined) return
 
+  // Each thread has a clock of its own.
   timing.toEngineClock = clockOrigin()
   timing.startAt = startOf(job) - timing.toEngineClock
   news.keepSending()
   await run()
-  if (Atomics.load(control, CONTROL.STOP) === GIVE_UP) return
+  const isGivenUp = Atomics.load(control, CONTROL.STOP) === GIVE_UP
+  if (isGivenUp) return
 
-  shared.hasHugeBuffers = hasHugeBuffers(job)
+  thread.hasHugeBuffers = hasHugeBuffers(job)
   for (const { script } of lanes) script.tidy?.()
-  shared.warnings.push(...((await kind.end?.(first.lane, work, lanes.length)) ?? []))
+  thread.warnings.push(...((await kind.end?.(first.lane, work, lanes.length)) ?? []))
 }
 
 /** Looks up the servers, and opens connections if the workload asks for that. */
@@ -120,14 +125,23 @@ async function connect(remote: Remote, { work, assignments }: Job): Promise<void
   if (work.connectsAhead === true) await remote.connect(assignments.length)
 }
 
+/** Blocks until the engine has set the time of the start, or has dropped the job. It says so in shared memory. */
+function waitForStart({ control }: JobOnThread): 'start' | 'dropped' {
+  Atomics.wait(control, CONTROL.GO, GO.WAIT)
+  return Atomics.load(control, CONTROL.GO) === GO.START ? 'start' : 'dropped'
+}
+
 /**
- * A stage may be armed hours before its start, and must begin with fresh credentials. A thread that blocks starts most exactly, but runs
- * no timer. So it blocks for short times, and not at all during a renewal.
+ * Lets the timers that renew credentials run, until just before the start: a stage may be armed hours before that. A thread that blocks
+ * starts most exactly, but runs no timer. So it blocks for short times, and not at all during a renewal.
  */
 async function renewUntilStart({ job, control }: JobOnThread, remote: Remote): Promise<void> {
-  while (Atomics.wait(control, CONTROL.GO, GO.WAIT, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out') await sleep(0)
-  while (startOf(job) - now() > 3 * TIMERS_MS && Atomics.load(control, CONTROL.STOP) === NOT_STOPPED)
-    await sleep(TIMERS_MS)
+  const isStartUnknown = (): boolean =>
+    Atomics.wait(control, CONTROL.GO, GO.WAIT, remote.isRenewing() ? 0 : TIMERS_MS) === 'timed-out'
+  while (isStartUnknown()) await sleep(0)
+
+  const isStartFar = (): boolean => startOf(job) - now() > NEAR_START_MS
+  while (isStartFar() && Atomics.load(control, CONTROL.STOP) === NOT_STOPPED) await sleep(TIMERS_MS)
 }
 
 /** Returns the start of a job by the engine's clock, ms. */

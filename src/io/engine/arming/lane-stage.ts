@@ -45,7 +45,7 @@ import { SpaceWatch, type Writes } from './space-watch.ts'
 /** The parts of a runner that are the same for all kinds on lanes. */
 export const onLanes = {
   needsAnswer: (work) => ({ uris: urisOf(work), ms: patienceOf(work).silenceMs }),
-  ahead: (_, { pool }) => pool.take(1),
+  prepareAhead: (_, { pool }) => pool.take(1),
   losses: () => [],
 } satisfies Partial<Runner<LaneWork>>
 

@@ -56,7 +56,7 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   /** Whether the stage also works on the objects of lost agents. Only then does its context have `heirOf`. */
   readonly inherits?: boolean
   /** Does slow preparations when the plan starts. The first stage is armed when they are done. */
-  ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
+  prepareAhead?(work: Work, runtime: PlanRuntime): Promise<unknown>
   /** Throws if the work is impossible. Called by a validation stage. */
   check?(work: Work, context: StageContext, runtime: PlanRuntime): void | Promise<void>
   /**

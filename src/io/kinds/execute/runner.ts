@@ -36,7 +36,7 @@ const START_AHEAD_MS = 50
 
 export const workload: Runner<ExecuteWork> = {
   ...onLanes,
-  ahead({ loggedOps }, runtime) {
+  prepareAhead({ loggedOps }, runtime) {
     if (loggedOps != null) {
       const reading = runtime.stateOf(ReplayLogs).read(loggedOps, runtime.containment)
       // Errors are reported when the stage needs the log: an earlier stage may still write it.

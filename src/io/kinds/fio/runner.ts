@@ -23,7 +23,7 @@ import { placesOf, watchJob } from './watch-job.ts'
 
 export const fio: Runner<FioWork> = {
   // This notes when the plan has begun.
-  ahead: async (_, runtime) => runtime.stateOf(FioStages),
+  prepareAhead: async (_, runtime) => runtime.stateOf(FioStages),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
     const { ownFiles } = runtime.stateOf(FioStages)

@@ -75,7 +75,7 @@ export const integrity: Runner<IntegrityWork> = {
   // An audit waits by itself, and says which objects it couldn't read.
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
-  ahead: async (work, runtime) => runtime.stateOf(IntegrityStages).expect(work),
+  prepareAhead: async (work, runtime) => runtime.stateOf(IntegrityStages).expect(work),
   run: (work, stage) => stage.runtime.stateOf(IntegrityStages).run(work, stage),
 }
 

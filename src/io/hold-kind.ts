@@ -50,7 +50,7 @@ export interface ReadyStage extends Mounts {
 }
 
 /** `whole`: the work as the plan has it. Throws if a check fails. */
-export async function armStage(
+export async function holdKind(
   whole: StageWork,
   context: StageContext,
   runtime: PlanRuntime,
