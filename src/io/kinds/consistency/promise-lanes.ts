@@ -10,6 +10,8 @@ import { isDone, type Verdict } from './verdict.ts'
 const REST_MS_MAX = 250
 /** The share of a promise's calls that each extra kind of round gets. */
 const EXTRA_SHARE = 0.15
+/** The share of the time in which an extra lane plays. */
+const EXTRA_TIME_SHARE = 0.25
 /** An extra lane begins a round at most this often. */
 const EXTRA_ROUND_MS = 100
 /** A large round moves up to 100 MiB. Number n waits for n² times this after the start, so there are 13 in 25 s, and 155 in an hour. */
@@ -115,7 +117,7 @@ export class PromiseLanes {
     }
   }
 
-  /** The lane of one extra kind. It rests as long as it plays, so that the needed rounds keep their pace. */
+  /** The lane of one extra kind. It mostly rests, so that the needed rounds keep their pace. */
   async #playExtra(kind: RoundKind): Promise<void> {
     const { clock, startedAt, dueAt, waitUntil, callMs, newRound } = this.#lead
 
@@ -124,7 +126,11 @@ export class PromiseLanes {
       const round = newRound(kind, this.count++, () => {})
       await this.#play(round, kind)
 
-      const turnMs = Math.max(EXTRA_ROUND_MS, 2 * (clock.now() - began), (round.calls * callMs()) / EXTRA_SHARE)
+      const turnMs = Math.max(
+        EXTRA_ROUND_MS,
+        (clock.now() - began) / EXTRA_TIME_SHARE,
+        (round.calls * callMs()) / EXTRA_SHARE,
+      )
       nextAt = Math.max(began + turnMs, kind === 'large' ? startedAt + LARGE_ROUND_MS * played ** 2 : 0)
     }
   }
