@@ -61,8 +61,9 @@ class NameLookUps {
   }
 
   async #ask(): Promise<LookUp> {
+    // Timers count whole milliseconds, and may fire one early.
     if (this.#credit > 0) this.#credit--
-    else await sleep(this.#askedAt + PACE_MS - performance.now())
+    else await sleep(Math.ceil(this.#askedAt + PACE_MS - performance.now()) + 1)
 
     this.#askedAt = performance.now()
     let failure: LookUp['failure'] = null

@@ -38,7 +38,24 @@ it.each([
   const iterations = steps.map((keepsUp, at) => ({
     outcome: 'complete',
     causes: [],
-    replayed: { ...recordedIn(50, 70), copies: 10 ** at, keepsUp },
+    replayed: { ...recordedIn(50, 70), copies: 10 ** at, seconds: 60, keepsUp },
+  }))
+  expect(replay.answer(iterations as never)).toBe(text)
+})
+
+it.each([
+  [false, 60, 'The storage keeps up with 1 copy, but not with 10'],
+  [null, 40, 'The storage keeps up with 1 copy. With 10 copies, too much work is missing to tell'],
+])('a step whose second run has kept up like %j, in %i s, has not kept up', (keepsUp, seconds, text) => {
+  const runs = [
+    { copies: 1, seconds: 40, keepsUp: true },
+    { copies: 10, seconds: 40, keepsUp: true },
+    { copies: 10, seconds, keepsUp },
+  ]
+  const iterations = runs.map((run) => ({
+    outcome: 'complete',
+    causes: [],
+    replayed: { ...recordedIn(50, 50), ...run },
   }))
   expect(replay.answer(iterations as never)).toBe(text)
 })

@@ -132,9 +132,7 @@ export function describeHeld({
 }
 
 function describeExtras(inParts: number, large: number): string {
-  const ofLarge =
-    large === 0 ? 'none went above 8 MiB: such puts were too slow, or failed' : `${formatCount(large)} went above 8 MiB`
-  return `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${ofLarge}`
+  return `. Of the rounds, ${formatCount(inParts)} had small uploads in parts, and ${formatCount(large)} went above 8 MiB`
 }
 
 function describeSensitivity(oneIn: number | undefined): string {

@@ -123,8 +123,10 @@ function answer(iterations: readonly ReplayStage[]): string {
   const played = whole.flatMap(({ replayed }) => (replayed?.recordedSeconds == null ? [] : replayed))
   if (played.length === 0) return ''
 
-  const most = Math.max(0, ...played.filter(({ keepsUp }) => keepsUp).map(({ copies }) => copies))
-  const higher = played.filter(({ copies }) => copies > most).toSorted((a, b) => a.copies - b.copies)
+  // With `repeat`, a step has several runs, and the worst one counts.
+  const steps = [...Map.groupBy(played, ({ copies }) => copies).values()].flatMap(worstRun)
+  const most = Math.max(0, ...steps.filter(({ keepsUp }) => keepsUp).map(({ copies }) => copies))
+  const higher = steps.filter(({ copies }) => copies > most).toSorted((a, b) => a.copies - b.copies)
   const [next] = higher
   const keptUp = `The storage keeps up with ${copiesText(most)}`
   if (next === undefined) return `${keptUp}, the most that were tried`
@@ -136,13 +138,24 @@ function answer(iterations: readonly ReplayStage[]): string {
   const tooMany = higher.find((step) => step.keepsUp === false && !isClientBusy(step))
   if (tooMany === next && most > 0) return `${keptUp}, but not with ${formatCount(next.copies)}`
 
-  const doubt = isClientBusy(next) ? 'the client was too busy' : 'the recorded time is too inexact'
+  const doubt = isClientBusy(next) ? 'the client was too busy' : whyUnknown(next)
   const sentences = [
     ...(most > 0 ? [keptUp] : []),
     ...(tooMany === next ? [] : [`With ${copiesText(next.copies)}, ${doubt} to tell`]),
     ...(tooMany === undefined ? [] : [`The storage doesn't keep up with ${copiesText(tooMany.copies)}`]),
   ]
   return sentences.join('. ')
+}
+
+/** Returns a run that fell behind, else one of which that is unknown, else the first. */
+function worstRun(runs: readonly Replayed[]): Replayed | [] {
+  return runs.find(({ keepsUp }) => keepsUp === false) ?? runs.find(({ keepsUp }) => keepsUp === null) ?? runs[0] ?? []
+}
+
+/** A step that was quick enough is only unknown if an agent hasn't finished it. */
+function whyUnknown({ seconds, recordedSeconds }: Replayed): string {
+  const wasQuickEnough = seconds <= SLOWER_MAX * (recordedSeconds?.lower ?? 0)
+  return wasQuickEnough ? 'too much work is missing' : 'the recorded time is too inexact'
 }
 
 function copiesText(count: number): string {

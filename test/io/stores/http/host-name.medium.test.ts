@@ -161,8 +161,7 @@ it.each([
 
   where.closes = true
   while (where.asked < 128 + 6) await send(8)
-  // Timers count whole milliseconds, so a pause of 250 ms may end up to 2 ms early.
-  expect(where.asked - 128).toBeLessThanOrEqual((performance.now() - begunAt) / 248 + 1)
+  expect(where.asked - 128).toBeLessThanOrEqual((performance.now() - begunAt) / 250 + 1)
   expect([...counts.lateNames]).toEqual([])
 })
 
